@@ -7,8 +7,8 @@ namespace Dcp.Measurements;
 
 /// <summary>
 /// Measures client errors during a rolling restart and after a node dies, and the time until connections are balanced
-/// again, for dcp and PgBouncer. Uses the system tests' fake, which is not CockroachDB. xUnit only runs the cases:
-/// they print results and assert nothing.
+/// again, for dcp and PgBouncer. Uses the system tests' fake cluster, not a real CockroachDB. xUnit only runs the
+/// cases: they print results and assert nothing.
 /// </summary>
 public sealed class NodeRestarts(ITestOutputHelper output)
 {
@@ -16,12 +16,14 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     private const int PoolSize = 60;
     private const int Clients = 120;
 
-    /// <summary>The largest difference of the nodes' shares that counts as even, as a part of the largest.</summary>
+    /// <summary>
+    /// The largest difference in connections between nodes that counts as balanced, relative to the busiest node.
+    /// </summary>
     private const double BalanceTolerance = 0.2;
 
     private const int Rounds = 5;
 
-    /// <summary>dcp or PgBouncer, which has one round, and the round.</summary>
+    /// <summary>Pairs of (isDcp, round). PgBouncer runs only one round.</summary>
     public static TheoryData<bool, int> Runs { get; } =
     [.. Enumerable.Range(1, Rounds).Select(round => (true, round)), (false, 1)];
 
@@ -35,7 +37,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     public Task Rolling_restart_without_an_announcement(bool isDcp, int round) =>
         RunRollingRestartAsync(isDcp, 0, round);
 
-    /// <summary>Each client has a session of its own: dcp moves it, with PgBouncer it ends.</summary>
+    /// <summary>Each client has its own session, which dcp migrates and PgBouncer loses.</summary>
     [Theory]
     [InlineData(true, 1)]
     [InlineData(true, 2)]
@@ -44,7 +46,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     public Task Rolling_restart_in_session_pooling(bool isDcp, int round) =>
         RunRollingRestartAsync(isDcp, 8, round, "session");
 
-    /// <summary>Two nodes under load, and a third one that the cluster lists from some moment on.</summary>
+    /// <summary>Adds a third node to a cluster of two under load.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -52,10 +54,10 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     public async Task A_node_joins(int round)
     {
         await using var postgres = await PostgresServer.StartAsync();
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 2 });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 2 });
         PoolerConfig config = new();
         config.Databases["app"] =
-            $"{cluster.Entry} node_list=cluster node_list_inter=1s check_user={Users.Trust} "
+            $"{cluster.EntryOptions} node_list=cluster node_list_inter=1s check_user={Users.Trust} "
             + $"pool_size={PoolSize} min_pool_size={PoolSize}";
         config.Settings["max_client_conn"] = "1000";
         await FakeGossipNodes.PublishAsync(postgres, "app", cluster);
@@ -64,33 +66,38 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         await WaitUntilBalancedAsync(cluster);
         cluster.AddNode();
         await FakeGossipNodes.PublishAsync(postgres, "app", cluster);
-        var share = await WaitUntilBalancedAsync(cluster);
+        var timeToBalance = await WaitUntilBalancedAsync(cluster);
         await load.StopAsync();
-        output.WriteLine($"node joined: round {round}: {FormatStats(load)}; even after {share}");
+        output.WriteLine($"node joined: round {round}: {FormatStats(load)}; even after {timeToBalance}");
     }
 
-    private async Task RunRollingRestartAsync(bool isDcp, int initialWait, int round, string mode = "transaction")
+    private async Task RunRollingRestartAsync(
+        bool isDcp,
+        int initialWaitSeconds,
+        int round,
+        string mode = "transaction"
+    )
     {
         await using var postgres = await PostgresServer.StartAsync();
         using FakeCluster cluster = new(
             postgres.Port,
-            new FakeClusterOptions { Nodes = Nodes, InitialWait = TimeSpan.FromSeconds(initialWait) }
+            new FakeClusterOptions { NodeCount = Nodes, InitialWait = TimeSpan.FromSeconds(initialWaitSeconds) }
         );
         await using var pooler = await StartAsync(cluster, isDcp, mode);
         await using var load = await NodeLoad.StartAsync(pooler, Clients);
-        List<string> shares = [];
+        List<string> timesToBalance = [];
         foreach (var node in cluster.Nodes)
         {
             await node.StopAsync();
             await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
             node.Start();
-            shares.Add(await WaitUntilBalancedAsync(cluster));
+            timesToBalance.Add(await WaitUntilBalancedAsync(cluster));
         }
 
         await load.StopAsync();
         output.WriteLine(
-            $"rolling restart: {Name(isDcp)}, {mode} pooling, initial_wait {initialWait} s, "
-                + $"round {round}: {FormatStats(load)}; even again after {string.Join(", ", shares)}"
+            $"rolling restart: {GetPoolerName(isDcp)}, {mode} pooling, initial_wait {initialWaitSeconds} s, "
+                + $"round {round}: {FormatStats(load)}; even again after {string.Join(", ", timesToBalance)}"
         );
     }
 
@@ -99,32 +106,32 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     public async Task A_node_is_killed(bool isDcp, int round)
     {
         await using var postgres = await PostgresServer.StartAsync();
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = Nodes });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = Nodes });
         await using var pooler = await StartAsync(cluster, isDcp);
         await using var load = await NodeLoad.StartAsync(pooler, Clients);
         await WaitUntilBalancedAsync(cluster);
-        var held = cluster.Nodes[1].Connections;
-        var before = load.Errors.Count;
+        var openConnections = cluster.Nodes[1].ConnectionCount;
+        var errorsBefore = load.Errors.Count;
         var inUse = cluster.Nodes[1].Kill();
         await Task.Delay(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
-        var failed = load.Errors.Count - before;
+        var errorsAfterKill = load.Errors.Count - errorsBefore;
         cluster.Nodes[1].Start();
-        var share = await WaitUntilBalancedAsync(cluster);
+        var timeToBalance = await WaitUntilBalancedAsync(cluster);
         await load.StopAsync();
         output.WriteLine(
-            $"node killed: {Name(isDcp)}, round {round}: {held} connections on it, {inUse} in use, "
-                + $"{failed} errors; in all {FormatStats(load)}; even again after {share}"
+            $"node killed: {GetPoolerName(isDcp)}, round {round}: {openConnections} connections on it, {inUse} in use, "
+                + $"{errorsAfterKill} errors; in all {FormatStats(load)}; even again after {timeToBalance}"
         );
     }
 
-    private static string Name(bool isDcp) => isDcp ? "dcp" : "PgBouncer";
+    private static string GetPoolerName(bool isDcp) => isDcp ? "dcp" : "PgBouncer";
 
     private static Task<PoolerProcess> StartAsync(FakeCluster cluster, bool isDcp, string mode = "transaction")
     {
-        // In session pooling every client needs one.
+        // In session pooling, every client needs its own server connection.
         var size = mode == "session" ? Clients + Clients / 4 : PoolSize;
         PoolerConfig config = new();
-        config.Databases["app"] = isDcp ? cluster.Entry : $"host={cluster.Hosts} port={cluster.Port}";
+        config.Databases["app"] = isDcp ? cluster.EntryOptions : $"host={cluster.Hosts} port={cluster.Port}";
         config.Settings["pool_mode"] = mode;
         config.Settings["default_pool_size"] = $"{size}";
         config.Settings["min_pool_size"] = $"{(mode == "session" ? 0 : size)}";
@@ -152,7 +159,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         var startedAt = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(startedAt) < TimeSpan.FromSeconds(20))
         {
-            int[] shares = [.. cluster.Nodes.Select(node => node.Connections)];
+            int[] shares = [.. cluster.Nodes.Select(node => node.ConnectionCount)];
             if (shares.Sum() > 0 && shares.Max() - shares.Min() < BalanceTolerance * shares.Max())
                 return string.Create(
                     CultureInfo.InvariantCulture,
@@ -161,6 +168,6 @@ public sealed class NodeRestarts(ITestOutputHelper output)
             await Task.Delay(50, TestContext.Current.CancellationToken);
         }
 
-        return $"more than 20 s ({string.Join('/', cluster.Nodes.Select(node => node.Connections))})";
+        return $"more than 20 s ({string.Join('/', cluster.Nodes.Select(node => node.ConnectionCount))})";
     }
 }

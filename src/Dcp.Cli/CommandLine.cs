@@ -10,9 +10,9 @@ namespace Dcp.Cli;
 /// <summary>Runs a command line as dcp, pgbouncer or pg_isready, depending on the executable's name.</summary>
 internal static class CommandLine
 {
-    /// <param name="tools">Creates the commands of tools/, or placeholders for them.</param>
+    /// <param name="createToolCommands">Creates the commands of tools/, or placeholders for them.</param>
     /// <returns>The exit code.</returns>
-    internal static async Task<int> RunAsync(string[] args, Func<Command[]> tools)
+    internal static async Task<int> RunAsync(string[] args, Func<Command[]> createToolCommands)
     {
         args = UrlArguments.MoveToEnvironment(args);
         var variables = EnvironmentVariables.FromProcess();
@@ -26,7 +26,7 @@ internal static class CommandLine
             return PgBouncerCommand.MapExitCode(code);
         }
 
-        var root = DcpCommand.Create(tools(), variables);
+        var root = DcpCommand.Create(createToolCommands(), variables);
         GroupedHelp.AddTo(root);
         if (HelpTopic.Find(root, args) is not { Count: > 0 } topic)
             return await InvokeAsync(root, args, isPgBouncer: false);

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Dcp.Cli;
 
 /// <summary>
-/// Calls the other program for verbs that this one does not have. The package <c>dcp</c> contains a program without the
+/// Runs dcp-tools for the verbs that this program lacks. The package <c>dcp</c> contains a program without the
 /// verbs for tests and benchmarks, so that none of their code runs in front of a database. The package <c>dcp-tools</c>
 /// has the complete program.
 /// </summary>
@@ -12,12 +12,12 @@ internal static partial class ToolsProgram
 {
     private const string Package = "dcp-tools";
 
-    /// <summary>Its path in the package, relative to the directory of this program.</summary>
+    /// <summary>The path of dcp-tools, relative to the directory of this program.</summary>
     private const string RelativePath = "../libexec/dcp/dcp-tools";
 
     private static readonly string[] s_verbs = ["bench", "demo", "lab", "report", "workload"];
 
-    /// <summary>Commands that only name the other package.</summary>
+    /// <summary>Creates placeholder commands that point to the dcp-tools package.</summary>
     internal static Command[] CreatePlaceholders() =>
         [.. s_verbs.Select(name => new Command(name, $"Requires the {Package} package."))];
 

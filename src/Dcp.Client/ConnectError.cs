@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Dcp.Client;
 
-/// <summary>The reason why a connection could not be made, for people.</summary>
+/// <summary>Describes a connect error in readable text.</summary>
 public static class ConnectError
 {
     public static string Describe(SocketError error, EndPoint target) =>

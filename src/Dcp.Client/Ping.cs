@@ -11,7 +11,7 @@ public static class Ping
     {
         Accepting,
         Rejecting,
-        None,
+        NoResponse,
     }
 
     /// <returns>The reason is empty if the server accepts logins.</returns>
@@ -26,7 +26,7 @@ public static class Ping
             var (type, _) = await client.ReadLoginAsync(timeoutSource.Token).ConfigureAwait(false);
             return type is BackendCode.Authentication or BackendCode.NegotiateProtocolVersion
                 ? (Status.Accepting, "")
-                : (Status.None, "not a PostgreSQL response");
+                : (Status.NoResponse, "not a PostgreSQL response");
         }
         catch (ServerErrorException rejection)
         {
@@ -37,11 +37,11 @@ public static class Ping
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            return (Status.None, e.Message);
+            return (Status.NoResponse, e.Message);
         }
         catch (OperationCanceledException)
         {
-            return (Status.None, $"no response within {timeout.TotalSeconds} s");
+            return (Status.NoResponse, $"no response within {timeout.TotalSeconds} s");
         }
     }
 }

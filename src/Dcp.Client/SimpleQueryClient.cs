@@ -21,12 +21,12 @@ public sealed class SimpleQueryClient : IDisposable
 
     private readonly SimpleQuerySettings _settings;
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
-    private readonly byte[] _chunk = new byte[16 * 1024];
+    private readonly byte[] _readBuffer = new byte[16 * 1024];
     private readonly Stream _stream;
     private BackendLogin? _login;
     private bool _isIdle;
-    private int _start;
-    private int _end;
+    private int _readStart;
+    private int _readEnd;
 
     internal SimpleQueryClient(SimpleQuerySettings settings, Stream stream) =>
         (_settings, _stream) = (settings, stream);
@@ -246,9 +246,9 @@ public sealed class SimpleQueryClient : IDisposable
         {
             if (TryRead(out (BackendCode, byte[]) message))
                 return message;
-            _start = 0;
-            _end = await _stream.ReadAsync(_chunk.AsMemory(), cancellation).ConfigureAwait(false);
-            if (_end == 0)
+            _readStart = 0;
+            _readEnd = await _stream.ReadAsync(_readBuffer.AsMemory(), cancellation).ConfigureAwait(false);
+            if (_readEnd == 0)
                 throw new IOException("the connection was closed");
         }
     }
@@ -256,12 +256,12 @@ public sealed class SimpleQueryClient : IDisposable
     private bool TryRead(out (BackendCode Type, byte[] Body) message)
     {
         var result = _assembler.Next(
-            _chunk.AsSpan(_start, _end - _start),
+            _readBuffer.AsSpan(_readStart, _readEnd - _readStart),
             out var consumed,
             out var type,
             out var body
         );
-        _start += consumed;
+        _readStart += consumed;
         message = ((BackendCode)type, body.ToArray());
         return result switch
         {

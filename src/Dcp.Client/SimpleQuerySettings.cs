@@ -25,7 +25,7 @@ public sealed record SimpleQuerySettings(
     public AuthPolicy AuthPolicy { get; init; } = AuthPolicy.Default;
 
     /// <summary>The file with the password, if it is from one.</summary>
-    public string? PasswordSource { get; init; }
+    public string? PasswordFilePath { get; init; }
 
     /// <summary>The name in messages.</summary>
     public string DisplayName =>

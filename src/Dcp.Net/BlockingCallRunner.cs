@@ -12,7 +12,7 @@ public sealed class BlockingCallRunner(string name, int maxThreads)
 {
     private readonly SemaphoreSlim _slots = new(maxThreads);
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Runs the call on its own thread. Thread-safe.</summary>
     public async Task<T> RunAsync<T>(Func<T> call)
     {
         await _slots.WaitAsync().ConfigureAwait(false);

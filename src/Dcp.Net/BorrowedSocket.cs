@@ -3,25 +3,24 @@ using Dcp.Net.Interop;
 namespace Dcp.Net;
 
 /// <summary>
-/// A second descriptor of another process's socket, which that process does not wait on in the kernel. dcp's transport
-/// may do so, which changes a setting of the socket for both. If dcp does not take the socket over after all, this
-/// restores the setting.
+/// A duplicate descriptor of another process's non-blocking socket. dcp's transport may make the socket blocking, which
+/// affects both processes. If the takeover is abandoned, this makes it non-blocking again.
 /// </summary>
 public sealed class BorrowedSocket(int descriptor) : IDisposable
 {
-    private int _duplicate = DescriptorChannel.Duplicate(descriptor);
+    private int _duplicateDescriptor = DescriptorChannel.Duplicate(descriptor);
 
-    /// <summary>Restores the setting, after dcp has stopped using the socket.</summary>
-    public void RestoreBlockingMode()
+    /// <summary>Makes the socket non-blocking again, after dcp has stopped using the socket.</summary>
+    public void RestoreNonBlocking()
     {
-        if (_duplicate >= 0)
-            SocketDescriptor.SetBlocking(_duplicate, false);
+        if (_duplicateDescriptor >= 0)
+            SocketDescriptor.SetBlocking(_duplicateDescriptor, false);
     }
 
     public void Dispose()
     {
-        if (_duplicate >= 0)
-            _ = Libc.Close(_duplicate);
-        _duplicate = -1;
+        if (_duplicateDescriptor >= 0)
+            _ = Libc.Close(_duplicateDescriptor);
+        _duplicateDescriptor = -1;
     }
 }

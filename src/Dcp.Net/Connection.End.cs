@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Dcp.Net;
 
 /// <content>
-/// The end of a connection, wanted or not.
+/// Closing, and failures.
 /// </content>
 public abstract partial class Connection
 {
@@ -18,7 +18,7 @@ public abstract partial class Connection
         Flush();
         IsClosed = true;
         Owner = null;
-        _input.Clear(Reactor.Blocks);
+        _input.Clear(Reactor.BlockPool);
         if (_output.IsEmpty || Error != SocketError.Success)
             Finish();
         else
@@ -32,12 +32,13 @@ public abstract partial class Connection
         Owner = null;
         if (Error == SocketError.Success)
             Error = SocketError.OperationAborted;
-        _input.Clear(Reactor.Blocks);
+        _input.Clear(Reactor.BlockPool);
         Finish();
     }
 
     /// <summary>
-    /// Breaks the connection as its peer could. The owner is called and has to close it. Queued output is lost.
+    /// Marks the connection as broken, as if the peer had reset it. The owner is called and has to close it. Queued
+    /// output is lost.
     /// </summary>
     public void MarkBroken()
     {
@@ -48,7 +49,7 @@ public abstract partial class Connection
         NotifyOwner();
     }
 
-    /// <summary>Handles the end of the peer's direction. Receiving is over.</summary>
+    /// <summary>Handles the end of input: the peer has shut down its side.</summary>
     private protected void OnInputEnded()
     {
         InputEnded = true;
@@ -58,16 +59,22 @@ public abstract partial class Connection
     }
 
     /// <summary>
-    /// Handles a failure of receiving or sending, after which the connection is broken. If <paramref name="sending"/>
-    /// is true, the pending send is over.
+    /// Handles a failure of receiving or sending, after which the connection is broken. If <paramref
+    /// name="isSendFailure"/> is true, the pending send is over.
     /// </summary>
-    private protected void OnFailed(SocketError error, bool sending)
+    private protected void OnFailed(SocketError error, bool isSendFailure)
     {
-        if (sending)
-            _sending = false;
+        if (isSendFailure)
+            _isSending = false;
         else
             _receiveState = ReceiveState.Off;
-        if (sending && _receiveState == ReceiveState.On && _pendingMove is null && ReadsAfterWriteFailure && IsAlive)
+        if (
+            isSendFailure
+            && _receiveState == ReceiveState.On
+            && _pendingReactorMove is null
+            && ReadsAfterWriteFailure
+            && IsAlive
+        )
         {
             // A peer that has closed accepts no more data, but may have sent the reason before.
             _sendError = error;
@@ -138,15 +145,15 @@ public abstract partial class Connection
     private void DropOutput()
     {
         IsCongested = false;
-        if (!_sending)
-            _output.Clear(Reactor.Blocks);
+        if (!_isSending)
+            _output.Clear(Reactor.BlockPool);
     }
 
     private void Finish()
     {
-        if (_finished)
+        if (_isFinished)
             return;
-        _finished = true;
+        _isFinished = true;
         _lingerTimer?.Cancel();
         DropOutput();
         Release();

@@ -8,10 +8,10 @@ public abstract partial class Connection
     private Action<int>? _onHandedOff;
 
     /// <summary>The connection is a plain socket of the kernel. Others, such as TLS, have additional state.</summary>
-    public virtual bool CanHandOff => false;
+    public virtual bool IsPlainSocket => false;
 
-    /// <summary>Another process can take the connection over, together with its description.</summary>
-    public virtual bool SupportsTakeover => CanHandOff;
+    /// <summary>Another process can take the connection over, together with its state.</summary>
+    public virtual bool SupportsTakeover => IsPlainSocket;
 
     /// <summary>
     /// The number of the socket in the kernel; -1 if there is none. It belongs to the connection, and is only for
@@ -27,12 +27,12 @@ public abstract partial class Connection
     /// </summary>
     public void HandOff(Action<int> onHandedOff)
     {
-        if (!SupportsTakeover || UnsentBytes > 0 || _sending || IsClosed)
+        if (!SupportsTakeover || UnsentBytes > 0 || _isSending || IsClosed)
             throw new InvalidOperationException("only a quiet connection can be given away");
         ApplySendError();
         Owner = null;
         _onHandedOff = onHandedOff;
-        _pendingMove = PendingMove.Handoff;
+        _pendingReactorMove = PendingMove.Handoff;
         if (_receiveState == ReceiveState.On)
             PauseReceiving();
         else if (_receiveState == ReceiveState.Off)
@@ -56,8 +56,8 @@ public abstract partial class Connection
             return;
         fixed (byte* data = bytes)
         {
-            _input.OpenWindow(data, bytes.Length, Reactor.Blocks);
-            _input.CloseWindow(Reactor.Blocks);
+            _input.OpenWindow(data, bytes.Length, Reactor.BlockPool);
+            _input.CloseWindow(Reactor.BlockPool);
         }
     }
 
@@ -65,7 +65,7 @@ public abstract partial class Connection
     {
         var onHandedOff = _onHandedOff!;
         _onHandedOff = null;
-        _pendingMove = null;
+        _pendingReactorMove = null;
         if (IsClosed)
         {
             onHandedOff(-1);
@@ -73,7 +73,7 @@ public abstract partial class Connection
         }
 
         IsClosed = true;
-        _finished = true;
+        _isFinished = true;
         if (Error == System.Net.Sockets.SocketError.Success)
         {
             DetachDescriptor(OnDetached);
@@ -86,7 +86,7 @@ public abstract partial class Connection
         void OnDetached(int descriptor)
         {
             onHandedOff(descriptor);
-            _input.Clear(Reactor.Blocks);
+            _input.Clear(Reactor.BlockPool);
         }
     }
 }

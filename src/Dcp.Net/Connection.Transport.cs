@@ -10,12 +10,12 @@ namespace Dcp.Net;
 public abstract partial class Connection
 {
     private ReceiveState _receiveState;
-    private bool _sending;
-    private bool _sendQueued;
-    private bool _shutdownRequested;
-    private bool _finished;
+    private bool _isSending;
+    private bool _isSendQueued;
+    private bool _isShutdownRequested;
+    private bool _isFinished;
     private ReactorTimer? _lingerTimer;
-    private PendingMove? _pendingMove;
+    private PendingMove? _pendingReactorMove;
 
     /// <summary>The reason why sending has failed, while the peer's last data is still being received.</summary>
     private SocketError _sendError;
@@ -27,7 +27,7 @@ public abstract partial class Connection
         Stopping,
     }
 
-    private bool CanSend => Error == SocketError.Success && _sendError == SocketError.Success && !_finished;
+    private bool CanSend => Error == SocketError.Success && _sendError == SocketError.Success && !_isFinished;
 
     /// <summary>
     /// Receiving continues after a failure of sending, until it ends by itself, because the peer may have sent the
@@ -65,8 +65,8 @@ public abstract partial class Connection
     private protected abstract void Attach();
 
     /// <summary>
-    /// Leaves this reactor, then runs <paramref name="onArrived"/> on the target. A connection on top of another one
-    /// lets that one move first.
+    /// Leaves this reactor, then runs <paramref name="onArrived"/> on the target. A layered connection, such as TLS,
+    /// moves its inner connection first.
     /// </summary>
     private protected virtual void Transfer(Reactor target, Action onArrived)
     {
@@ -77,9 +77,13 @@ public abstract partial class Connection
     /// <summary>The number of bytes that were taken from the queue, but are waiting in a connection below.</summary>
     private protected virtual long InnerUnsentBytes => 0;
 
-    /// <summary>The send of <paramref name="inFlight"/> bytes must be handled as soon as it ends.</summary>
-    private protected bool NeedsSendCompletion(int inFlight) =>
-        _output.Length > inFlight || IsCongested || _shutdownRequested || IsClosed || _pendingMove is not null;
+    /// <summary>The send of <paramref name="inFlightBytes"/> bytes must be handled as soon as it ends.</summary>
+    private protected bool NeedsSendCompletion(int inFlightBytes) =>
+        _output.Length > inFlightBytes
+        || IsCongested
+        || _isShutdownRequested
+        || IsClosed
+        || _pendingReactorMove is not null;
 
     /// <summary>Starts to receive, when the connection is new or has buffer space again.</summary>
     internal void EnsureReceiving()
@@ -91,12 +95,12 @@ public abstract partial class Connection
     }
 
     /// <summary>Called by the reactor at the end of its turn, for each connection with output.</summary>
-    internal void SendQueued()
+    internal void SendQueuedOutput()
     {
-        _sendQueued = false;
+        _isSendQueued = false;
         if (!CanSend || _output.Head is not { } head)
             return;
-        _sending = true;
+        _isSending = true;
         StartSend(head);
     }
 
@@ -105,7 +109,7 @@ public abstract partial class Connection
     {
         if (IsClosed || Error != SocketError.Success)
             return;
-        _input.OpenWindow(data, length, Reactor.Blocks);
+        _input.OpenWindow(data, length, Reactor.BlockPool);
         try
         {
             // Most owners are signals, and this call is direct.
@@ -120,7 +124,7 @@ public abstract partial class Connection
         }
 
         Reactor.RunReady();
-        _input.CloseWindow(Reactor.Blocks);
+        _input.CloseWindow(Reactor.BlockPool);
         if (_receiveState == ReceiveState.On && _input.Length >= UnreadLimit)
             PauseReceiving();
     }
@@ -129,7 +133,7 @@ public abstract partial class Connection
     private protected void OnReceiveStopped()
     {
         _receiveState = ReceiveState.Off;
-        if (_pendingMove is not null)
+        if (_pendingReactorMove is not null)
             CompleteMove();
         else if (_input.Length < MaxUnreadBytes / 2)
             EnsureReceiving();
@@ -138,8 +142,8 @@ public abstract partial class Connection
     /// <summary>Notes that the kernel has accepted this many bytes of the block.</summary>
     private protected void OnSent(int count)
     {
-        _sending = false;
-        _output.OnSent(count, Reactor.Blocks);
+        _isSending = false;
+        _output.OnSent(count, Reactor.BlockPool);
         if (!CanSend)
         {
             DropOutput();
@@ -148,11 +152,11 @@ public abstract partial class Connection
 
         if (!_output.IsEmpty)
         {
-            SendQueued();
+            SendQueuedOutput();
         }
         else
         {
-            if (_shutdownRequested)
+            if (_isShutdownRequested)
                 ShutdownSend();
             if (IsClosed)
                 Finish();
@@ -166,9 +170,9 @@ public abstract partial class Connection
 
     private void NotifyOwner()
     {
-        if (_pendingMove is not null)
+        if (_pendingReactorMove is not null)
         {
-            if (_receiveState == ReceiveState.Off && !_sending)
+            if (_receiveState == ReceiveState.Off && !_isSending)
                 CompleteMove();
             return;
         }
@@ -193,11 +197,11 @@ public abstract partial class Connection
             return;
         }
 
-        var move = _pendingMove!;
+        var move = _pendingReactorMove!;
         _homeReactor = null;
         Transfer(move.Target, () =>
         {
-            _pendingMove = null;
+            _pendingReactorMove = null;
             Reactor = move.Target;
             _homeReactor = move.Target;
             Reactor.MovedInCount++;

@@ -44,7 +44,7 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     /// <summary>
     /// The reactor that may use the connection; null while it moves to another one. Only the reactor that it leaves
-    /// sets this to null, so that none takes a connection that has left for its own.
+    /// sets this to null, so that no reactor mistakes a departed connection for its own.
     /// </summary>
     private volatile Reactor? _homeReactor;
 
@@ -56,7 +56,9 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>The connection lives on the current thread's reactor. Any thread.</summary>
     public bool IsOnCurrentReactor => _homeReactor is { IsCurrent: true };
 
-    /// <summary>Called after events, but not when it is set: a new owner has to check the state itself.</summary>
+    /// <summary>
+    /// The object to notify of events. Setting it triggers no call: a new owner has to check the state itself.
+    /// </summary>
     public IConnectionOwner? Owner { get; set; }
 
     /// <summary>
@@ -104,27 +106,27 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>Removes <paramref name="count"/> bytes from the front of <see cref="Input"/>.</summary>
     public void Consume(int count)
     {
-        _input.Consume(count, Reactor.Blocks);
+        _input.Consume(count, Reactor.BlockPool);
         if (_receiveState == ReceiveState.Off && _input.Length < MaxUnreadBytes / 2)
             EnsureReceiving();
     }
 
     /// <summary>Puts bytes in front of <see cref="Input"/>, as if they had just arrived. They are copied.</summary>
-    public void PrependInput(ReadOnlySpan<byte> bytes) => _input.Prepend(bytes, Reactor.Blocks);
+    public void PrependInput(ReadOnlySpan<byte> bytes) => _input.Prepend(bytes, Reactor.BlockPool);
 
     /// <summary>Queues bytes; <see cref="Flush"/> sends them. On a broken connection they are dropped.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
     {
         if (!CanSend)
             return;
-        _output.Write(bytes, Reactor.Blocks);
+        _output.Write(bytes, Reactor.BlockPool);
         if (_output.Length >= HighWaterMark)
             IsCongested = true;
     }
 
-    public Span<byte> GetSpan(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.Blocks).FreeSpan;
+    public Span<byte> GetSpan(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.BlockPool).FreeSpan;
 
-    public Memory<byte> GetMemory(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.Blocks).FreeMemory;
+    public Memory<byte> GetMemory(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.BlockPool).FreeMemory;
 
     public void Advance(int count)
     {
@@ -138,9 +140,9 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>Sends the queued output at the end of the reactor's turn. Never waits; repeating it is free.</summary>
     public void Flush()
     {
-        if (_sending || _sendQueued || _output.IsEmpty || !CanSend)
+        if (_isSending || _isSendQueued || _output.IsEmpty || !CanSend)
             return;
-        _sendQueued = true;
+        _isSendQueued = true;
         Reactor.QueueSend(this);
     }
 
@@ -149,9 +151,9 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// </summary>
     public void ShutdownOutput()
     {
-        if (_shutdownRequested)
+        if (_isShutdownRequested)
             return;
-        _shutdownRequested = true;
+        _isShutdownRequested = true;
         Flush();
         if (_output.IsEmpty && CanSend)
             ShutdownSend();
@@ -172,15 +174,15 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     /// <summary>
     /// Moves the connection to another reactor. It must have no unsent output. From this call on, it must not be used
-    /// until <paramref name="onArrived"/> is called on <paramref name="target"/>. Data, an end or a failure in the
-    /// meantime is found there.
+    /// until <paramref name="onArrived"/> is called on <paramref name="target"/>. Input, its end or a failure that
+    /// occurs during the move is visible on arrival.
     /// </summary>
     public void MoveTo(Reactor target, Action<Connection> onArrived)
     {
-        Debug.Assert(UnsentBytes == 0 && !_sending && !IsClosed, "only a quiet connection can move");
+        Debug.Assert(UnsentBytes == 0 && !_isSending && !IsClosed, "only a quiet connection can move");
         ApplySendError();
         Owner = null;
-        _pendingMove = new PendingMove(target, onArrived);
+        _pendingReactorMove = new PendingMove(target, onArrived);
         if (_receiveState == ReceiveState.On)
             PauseReceiving();
         else if (_receiveState == ReceiveState.Off)

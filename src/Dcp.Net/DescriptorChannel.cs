@@ -76,7 +76,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
                 if (count >= 0)
                 {
                     ReadDescriptors(message, control, descriptors);
-                    // The kernel has dropped a descriptor, and the next one would be taken for it.
+                    // The kernel has dropped a descriptor, and later descriptors would be mismatched.
                     return (message.Flags & ControlTruncated) == 0
                         ? count
                         : throw new SocketException((int)SocketError.TooManyOpenSockets);
@@ -150,7 +150,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     /// <summary>The kernel limits the number of descriptors in transit, until the other side receives them.</summary>
     private static int SendMessage(int descriptor, MsgHeader* message)
     {
-        SpinWait pause = new();
+        SpinWait spinWait = new();
         for (var retries = 0; ; retries++)
         {
             var count = (int)Libc.SendMessage(descriptor, message, Libc.MessageNoSignal);
@@ -161,7 +161,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
                 continue;
             if (errno != TooManyReferences || retries >= MaxRetries)
                 throw new SocketException((int)Errno.ToSocketError(errno));
-            pause.SpinOnce();
+            spinWait.SpinOnce();
         }
     }
 

@@ -31,11 +31,11 @@ public static unsafe class FileLimit
     public static bool IsExhausted() => !HasFreeBelow(GetClientCeiling());
 
     /// <summary>Limit of simultaneous clients that need two descriptors each.</summary>
-    public static int GetMaxPairs() => Math.Max(1, (GetClientCeiling() - MaxReserved) / 2);
+    public static int GetMaxDescriptorPairs() => Math.Max(1, (GetClientCeiling() - MaxReserved) / 2);
 
     /// <summary>
-    /// The first descriptor that is not for clients. Those from here to the limit are kept for connections to the
-    /// database, files, and the runtime, which ends the process if it cannot open a file that it needs.
+    /// The lowest descriptor number that clients must not use. Those from there to the limit are kept for connections
+    /// to the database, files, and the runtime, which ends the process if it cannot open a file that it needs.
     /// </summary>
     /// <param name="usesReserve">Half of the reserve may be used too.</param>
     internal static int GetClientCeiling(bool usesReserve = false)

@@ -19,7 +19,7 @@ public sealed record ListenSettings
     /// <summary>
     /// Accept no connection before <see cref="Listener.Start"/>. Connections wait in the kernel, and another process
     /// with the same socket may accept them. Two processes must not wait at the same time: if one is woken for a
-    /// connection and then stops, the connection is left alone.
+    /// connection and then stops, the connection is never accepted.
     /// </summary>
     public bool StartsPaused { get; init; }
 
@@ -31,7 +31,7 @@ public sealed record ListenSettings
     /// <summary>
     /// Also accept connections when the open files for clients are used up, as long as some are left.
     /// </summary>
-    public bool UsesReserve { get; init; }
+    public bool UsesDescriptorReserve { get; init; }
 
     /// <summary>TCP_DEFER_ACCEPT: accept a connection only once its first bytes have arrived.</summary>
     public bool DeferAccept { get; init; }

@@ -19,14 +19,14 @@ public abstract class Reactor
     private readonly ReactorSynchronizationContext _context;
 
     /// <summary>
-    /// Work was posted since the last check of <see cref="_posted"/>, which every turn would pay for.
+    /// Set when work is posted, so that a turn need not check <see cref="_posted"/>, which is slower.
     /// </summary>
     private bool _hasPosted;
 
     /// <summary>The signals whose waiters are ready: a chain, in their order.</summary>
     private Signal? _firstReady;
     private Signal? _lastReady;
-    private bool _draining;
+    private bool _isRunningReady;
 
     private protected Reactor(int index, TimeProvider clock)
     {
@@ -51,7 +51,7 @@ public abstract class Reactor
     /// </summary>
     public long Now { get; private set; }
 
-    public BlockPool Blocks { get; } = new();
+    public BlockPool BlockPool { get; } = new();
 
     /// <summary>
     /// Called after an exception in code for one connection, which is then closed. Set this before there are
@@ -161,9 +161,9 @@ public abstract class Reactor
     /// <summary>Runs the ready waiters in order, until there are none. Nested calls return at once.</summary>
     internal void RunReady()
     {
-        if (_draining || _firstReady is null)
+        if (_isRunningReady || _firstReady is null)
             return;
-        _draining = true;
+        _isRunningReady = true;
         try
         {
             while (_firstReady is { } signal)
@@ -177,7 +177,7 @@ public abstract class Reactor
         }
         finally
         {
-            _draining = false;
+            _isRunningReady = false;
         }
     }
 
@@ -193,7 +193,7 @@ public abstract class Reactor
     /// <summary>Runs posted work (up to the present amount and a limit), and the waiters that it has woken.</summary>
     private protected void RunPosted(int limit = int.MaxValue)
     {
-        // Work that is posted from here on sets it again.
+        // Work that is posted from here on sets the flag again.
         if (!HasPosted || !Interlocked.Exchange(ref _hasPosted, false))
             return;
         for (var n = Math.Min(_posted.Count, limit); n > 0 && _posted.TryDequeue(out var work); n--)

@@ -46,15 +46,15 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
     }
 
     /// <summary>
-    /// The same wait for code that is no async method: <paramref name="resume"/> is called once, when the wait is over.
-    /// It calls <see cref="Reset"/> first.
+    /// Waits with a callback instead of await: <paramref name="resume"/> is called once, when the wait is over.
+    /// The callback must call <see cref="Reset"/> first.
     /// </summary>
     public void Wait(Action<object?> resume, object? state)
     {
         if (_isAwaited)
             throw new InvalidOperationException("A signal has one waiter.");
         _isAwaited = true;
-        // A session's are always the same, and to store a reference takes longer than to compare it.
+        // A session always passes the same callback and state, and comparing a reference is cheaper than storing it.
         if (!ReferenceEquals(_state, state))
             _state = state;
         if (!ReferenceEquals(_continuation, resume))
@@ -63,7 +63,7 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
             reactor.EnqueueReady(this);
     }
 
-    /// <summary>Forgets calls of <see cref="Set"/>, whose reasons the waiter is about to look for.</summary>
+    /// <summary>Clears the signal, before the waiter checks what has changed.</summary>
     public void Reset() => _isSet = false;
 
     void IConnectionOwner.OnActivity(Connection connection) => Set();

@@ -29,8 +29,8 @@ internal sealed class TimerQueue
     /// </summary>
     internal void RunDue(long now)
     {
-        var last = _sequence;
-        while (_queue.TryPeek(out _, out var key) && key.Due <= now && key.Order < last)
+        var sequenceLimit = _sequence;
+        while (_queue.TryPeek(out _, out var key) && key.Due <= now && key.Order < sequenceLimit)
         {
             _queue.Dequeue().Fire();
         }

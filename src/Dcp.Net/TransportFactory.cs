@@ -17,7 +17,7 @@ public static class TransportFactory
     public static Transport Create(TransportSettings settings)
     {
         var kind = ReadOverride() ?? settings.Kind;
-        var reactors = settings.Reactors > 0 ? settings.Reactors : Environment.ProcessorCount;
+        var reactorCount = settings.ReactorCount > 0 ? settings.ReactorCount : Environment.ProcessorCount;
         if (kind != TransportKind.Sockets)
         {
             var unavailableReason = UringProbe.GetUnavailableReason();
@@ -25,12 +25,12 @@ public static class TransportFactory
             {
                 try
                 {
-                    return UringTransport.Start(reactors, settings.Clock, settings.Log);
+                    return UringTransport.Start(reactorCount, settings.Clock, settings.Log);
                 }
                 catch (UringException exception)
                 {
-                    // The test has succeeded, but the rings have not. The usual reason is the user's limit of locked
-                    // memory, which all its processes share.
+                    // The probe succeeded, but creating the real rings failed. The usual reason is the user's limit of
+                    // locked memory, which all its processes share.
                     unavailableReason = exception.Message;
                 }
             }
@@ -40,7 +40,7 @@ public static class TransportFactory
             settings.Log?.Invoke($"using sockets instead of io_uring: {unavailableReason}");
         }
 
-        return EpollTransport.Start(reactors, settings.Clock, settings.Log);
+        return EpollTransport.Start(reactorCount, settings.Clock, settings.Log);
     }
 
     private static TransportKind? ReadOverride() =>

@@ -6,7 +6,7 @@ public sealed record TransportSettings
     public TransportKind Kind { get; init; } = TransportKind.Auto;
 
     /// <summary>The number of event loops with one thread each; 0 for one per processor.</summary>
-    public int Reactors { get; init; }
+    public int ReactorCount { get; init; }
 
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 

@@ -14,13 +14,13 @@ namespace Dcp.Net;
 /// </summary>
 public abstract class WrappedConnection : Connection, IConnectionOwner
 {
-    private Block? _sending;
-    private bool _receiving;
-    private bool _stopping;
+    private Block? _sendBlock;
+    private bool _isReceiving;
+    private bool _isStoppingReceive;
     private bool _isPumping;
     private bool _pumpAgain;
     private bool _pumpQueued;
-    private Action? _pendingTransfer;
+    private Action? _pendingReactorMove;
 
     private protected WrappedConnection(Connection inner)
         : base(inner.Reactor)
@@ -64,7 +64,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     /// <summary>The error of the connection below.</summary>
     private protected virtual SocketError Failure => Inner.Error;
 
-    /// <summary>Called first after every possible event.</summary>
+    /// <summary>Called at the start of each pass of <see cref="Pump"/>.</summary>
     private protected virtual void BeforePump() { }
 
     /// <summary>
@@ -103,7 +103,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
             _isPumping = false;
         }
 
-        RunTransfer();
+        RunPendingMove();
     }
 
     /// <summary>
@@ -139,31 +139,31 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
 
     private protected void DeliverEnd()
     {
-        _receiving = _stopping = false;
+        _isReceiving = _isStoppingReceive = false;
         OnInputEnded();
     }
 
     private protected void DeliverFailure(SocketError error)
     {
-        _receiving = _stopping = false;
-        OnFailed(error, sending: false);
+        _isReceiving = _isStoppingReceive = false;
+        OnFailed(error, isSendFailure: false);
     }
 
     private protected override void StartReceive()
     {
-        _receiving = true;
+        _isReceiving = true;
         SchedulePump();
     }
 
     private protected override void StopReceive()
     {
-        _stopping = true;
+        _isStoppingReceive = true;
         SchedulePump();
     }
 
     private protected override void StartSend(Block block)
     {
-        _sending = block;
+        _sendBlock = block;
         SchedulePump();
     }
 
@@ -172,9 +172,9 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private protected override void Release()
     {
         IsReleased = true;
-        _receiving = _stopping = false;
+        _isReceiving = _isStoppingReceive = false;
         ReleaseInner(Error == SocketError.OperationAborted);
-        if (_sending is not null)
+        if (_sendBlock is not null)
             SchedulePump();
     }
 
@@ -185,7 +185,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     /// <summary>Moves after the connection below. Queued work on this reactor happens first.</summary>
     private protected override void Transfer(Reactor target, Action onArrived)
     {
-        _pendingTransfer = () =>
+        _pendingReactorMove = () =>
         {
             Detach();
             if (Inner.IsClosed)
@@ -194,37 +194,37 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
                 Inner.MoveTo(target, _ => onArrived());
         };
         if (!_isPumping)
-            RunTransfer();
+            RunPendingMove();
     }
 
-    private void RunTransfer()
+    private void RunPendingMove()
     {
-        if (_pendingTransfer is not { } transfer || _pumpQueued)
+        if (_pendingReactorMove is not { } transfer || _pumpQueued)
             return;
-        _pendingTransfer = null;
+        _pendingReactorMove = null;
         transfer();
     }
 
     private void PumpInput()
     {
-        while (_receiving && !_stopping && Pull()) { }
+        while (_isReceiving && !_isStoppingReceive && Pull()) { }
 
-        if (!_stopping)
+        if (!_isStoppingReceive)
             return;
-        _receiving = _stopping = false;
+        _isReceiving = _isStoppingReceive = false;
         OnReceiveStopped();
     }
 
     private void PumpOutput()
     {
-        while (_sending is { } block)
+        while (_sendBlock is { } block)
         {
             var accepted = IsReleased ? 0 : Push(block.WrittenMemory);
             if (accepted == 0 && block.Length > 0 && !IsReleased)
                 return;
-            _sending = null;
+            _sendBlock = null;
             if (accepted < 0)
-                OnFailed(Failure, sending: true);
+                OnFailed(Failure, isSendFailure: true);
             else
                 OnSent(accepted);
         }

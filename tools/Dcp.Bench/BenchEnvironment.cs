@@ -5,14 +5,14 @@ namespace Dcp.Bench;
 /// <summary>A benchmark's database and the poolers in front of it.</summary>
 internal sealed class BenchEnvironment : IAsyncDisposable
 {
-    private readonly BenchProcesses _programs = new();
+    private readonly BenchProcesses _processes = new();
     private readonly List<BenchTarget> _targets = [];
     private readonly DelayRelay? _relay;
 
-    private BenchEnvironment(ScratchPostgres postgres, int? delay)
+    private BenchEnvironment(ScratchPostgres postgres, int? delayMs)
     {
         Postgres = postgres;
-        _relay = delay is { } milliseconds ? new(postgres.Port, TimeSpan.FromMilliseconds(milliseconds)) : null;
+        _relay = delayMs is { } milliseconds ? new(postgres.Port, TimeSpan.FromMilliseconds(milliseconds)) : null;
     }
 
     public ScratchPostgres Postgres { get; }
@@ -30,37 +30,37 @@ internal sealed class BenchEnvironment : IAsyncDisposable
         foreach (var peer in options.Peers)
             programs.Add(await peer.ToProgramAsync(cancellation));
 
-        BenchEnvironment peers = new(
+        BenchEnvironment environment = new(
             await ScratchPostgres.StartAsync(GetDatabaseOptions(options), cancellation),
             options.Delay
         );
-        var port = peers._relay?.Port ?? peers.Postgres.Port;
+        var port = environment._relay?.Port ?? environment.Postgres.Port;
         try
         {
             foreach (var program in programs)
             {
-                peers._targets.Add(
+                environment._targets.Add(
                     program is null
-                        ? new BenchTarget(BenchOptions.Direct, peers.Postgres.Version, port, null)
-                        : await peers._programs.StartAsync(
-                            program.Configure(options, peers.Postgres, port),
+                        ? new BenchTarget(BenchOptions.Direct, environment.Postgres.Version, port, null)
+                        : await environment._processes.StartAsync(
+                            program.Configure(options, environment.Postgres, port),
                             cancellation
                         )
                 );
             }
 
-            return peers;
+            return environment;
         }
         catch
         {
-            await peers.DisposeAsync();
+            await environment.DisposeAsync();
             throw;
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _programs.DisposeAsync();
+        await _processes.DisposeAsync();
         _relay?.Dispose();
         await Postgres.DisposeAsync();
     }

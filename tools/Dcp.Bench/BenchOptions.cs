@@ -25,7 +25,7 @@ internal sealed record BenchOptions
     /// <summary>Duration of each run.</summary>
     public int Seconds { get; init; }
 
-    /// <summary>Server connections per pooler.</summary>
+    /// <summary>The pool size: server connections per pooler.</summary>
     public int Pool { get; init; } = 1;
 
     /// <summary>pgbench's scale factor (<c>-s</c>), in units of 100,000 rows.</summary>

@@ -54,14 +54,14 @@ internal sealed class BenchProcesses : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(s_startTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(s_startTimeout);
         while (!process.HasExited)
         {
             try
             {
                 using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync("127.0.0.1", port, limit.Token);
+                await socket.ConnectAsync("127.0.0.1", port, timeout.Token);
                 return;
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

@@ -6,8 +6,8 @@ namespace Dcp.Bench;
 /// <summary>
 /// A program to benchmark. Its command and files may contain placeholders: <c>{port}</c>, <c>{directory}</c> (the
 /// scratch directory), <c>{key}</c> and <c>{certificate}</c> (files in it), <c>{dcp}</c> (this executable, in the
-/// command only), and the keys of <see cref="Values"/>. A line that begins with <c>?tls</c> applies only with TLS, and
-/// one that begins with <c>?plain</c> only without.
+/// command only), and the keys of <see cref="Placeholders"/>. A line that begins with <c>?tls</c> applies only with
+/// TLS, and one that begins with <c>?plain</c> only without.
 /// </summary>
 internal sealed record BenchProgram(
     string Name,
@@ -19,13 +19,13 @@ internal sealed record BenchProgram(
     private const string TlsPrefix = "?tls ";
     private const string PlainPrefix = "?plain ";
 
-    internal IReadOnlyDictionary<string, string> Values { get; init; } = new Dictionary<string, string>();
+    internal IReadOnlyDictionary<string, string> Placeholders { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Clients connect with TLS, so the program gets a certificate.</summary>
     internal bool Tls { get; init; }
 
     /// <summary>Returns the path of an installed pooler or load balancer, or null.</summary>
-    internal static string? Find(string name)
+    internal static string? FindExecutable(string name)
     {
         // Debian installs them in /usr/sbin, which is not on most users' PATH.
         var defaultPath = $"/usr/sbin/{name}";
@@ -43,7 +43,7 @@ internal sealed record BenchProgram(
     /// <summary>Writes the files to a directory, and returns the command to run there.</summary>
     internal IReadOnlyList<string> WriteFiles(string directory, int port)
     {
-        Dictionary<string, string> values = new(Values)
+        Dictionary<string, string> values = new(Placeholders)
         {
             ["port"] = $"{port}",
             ["directory"] = directory,
@@ -67,9 +67,9 @@ internal sealed record BenchProgram(
     /// <summary>Expands the placeholders and conditional lines of a template.</summary>
     internal static string ExpandTemplate(string text, IReadOnlyDictionary<string, string> values, bool tls)
     {
-        var (prefix, other) = tls ? (TlsPrefix, PlainPrefix) : (PlainPrefix, TlsPrefix);
+        var (prefix, skippedPrefix) = tls ? (TlsPrefix, PlainPrefix) : (PlainPrefix, TlsPrefix);
         StringBuilder expanded = new(text.Length);
-        foreach (var line in text.Split('\n').Where(line => !line.StartsWith(other, StringComparison.Ordinal)))
+        foreach (var line in text.Split('\n').Where(line => !line.StartsWith(skippedPrefix, StringComparison.Ordinal)))
             expanded
                 .Append(line.StartsWith(prefix, StringComparison.Ordinal) ? line[prefix.Length..] : line)
                 .Append('\n');

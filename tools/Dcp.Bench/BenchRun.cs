@@ -13,7 +13,7 @@ internal sealed class BenchRun(TimeProvider time, Action<string> progress, Cance
 
     internal CancellationToken Cancellation => cancellation;
 
-    internal void Report(string line) => progress(line);
+    internal void ReportProgress(string line) => progress(line);
 
     /// <summary>
     /// Measures all targets in each round. The order rotates between rounds, so that background load affects all

@@ -7,14 +7,21 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
 
     public async Task<BenchReport> RunAsync()
     {
-        run.Report("starting PostgreSQL and the poolers");
-        await using var peers = await BenchEnvironment.StartAsync(options, run.Cancellation);
+        run.ReportProgress("starting PostgreSQL and the poolers");
+        await using var environment = await BenchEnvironment.StartAsync(options, run.Cancellation);
         if (!options.HasOnlyLogins)
-            run.Report($"loading {options.Scale * 100_000:N0} rows");
-        Pgbench pgbench = new(peers.Postgres, options, run.Cancellation);
+            run.ReportProgress($"loading {options.Scale * 100_000:N0} rows");
+        Pgbench pgbench = new(environment.Postgres, options, run.Cancellation);
         await pgbench.InitializeAsync();
-        var series = await CompareAsync(pgbench, peers.Targets);
-        return new BenchReport(run.Started, run.Machine, options, peers.Targets, series, BenchRatio.CompareAll(series));
+        var series = await CompareAsync(pgbench, environment.Targets);
+        return new BenchReport(
+            run.Started,
+            run.Machine,
+            options,
+            environment.Targets,
+            series,
+            BenchRatio.CompareAll(series)
+        );
     }
 
     internal async Task<IReadOnlyList<BenchSeries>> CompareAsync(Pgbench pgbench, IReadOnlyList<BenchTarget> targets)
@@ -60,7 +67,7 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
             }
             catch (BenchException e)
             {
-                run.Report($"{title}: {target}: {e.Message}");
+                run.ReportProgress($"{title}: {target}: {e.Message}");
                 if (!isWarmUp)
                     errors[target.Name] = e.Message;
                 return null;

@@ -22,9 +22,9 @@ internal static class BenchTable
     {
         WriteConditions(console, report.Machine, report.Targets);
         var options = report.Options;
-        var work = options.Works is [var only] ? only : $"{options.Works.Count} workloads";
+        var workloadText = options.Works is [var only] ? only : $"{options.Works.Count} workloads";
         console.WriteLine(
-            $"{(options.HasOnlyLogins ? "logins only" : $"pgbench, {work}, scale {options.Scale}")}, "
+            $"{(options.HasOnlyLogins ? "logins only" : $"pgbench, {workloadText}, scale {options.Scale}")}, "
                 + $"{options.Rounds} rounds of {options.Seconds} s, pool {options.Pool}, transaction pooling, "
                 + $"auth {options.Auth}{(options.Tls ? ", TLS to the pooler" : "")}"
                 + $"{(options.ServerTls ? ", TLS to the database" : "")}"
@@ -50,12 +50,12 @@ internal static class BenchTable
         IAnsiConsole console,
         IReadOnlyList<BenchSeries> series,
         IReadOnlyList<BenchRatio> ratios,
-        bool latency = false,
+        bool showsPercentiles = false,
         string? title = null
     )
     {
         Table table = new() { Border = TableBorder.Simple, Title = title is null ? null : new TableTitle(title) };
-        var metrics = latency ? s_metrics : s_metrics[..MainMetricCount];
+        var metrics = showsPercentiles ? s_metrics : s_metrics[..MainMetricCount];
         if (title is null)
             table.AddColumn("mode");
         table.AddColumn("clients").AddColumn("target");

@@ -13,7 +13,7 @@ internal sealed record BenchTarget(string Name, string Version, int Port, int? P
     public IReadOnlyList<int> MorePids { get; init; } = [];
 
     /// <summary>User and system CPU time of the target's processes, in microseconds.</summary>
-    internal double ReadCpu() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadProcessCpu) : 0;
+    internal double ReadCpuMicroseconds() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadProcessCpu) : 0;
 
     /// <summary>CPU time of a process and its children, in microseconds.</summary>
     internal static double ReadProcessCpu(int pid) => ReadTreeTicks(pid) / ProcFiles.TicksPerSecond * 1_000_000;

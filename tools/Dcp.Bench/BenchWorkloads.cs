@@ -39,13 +39,16 @@ internal static class BenchWorkloads
     internal static string[] Expand(IEnumerable<string> names) =>
         [.. names.SelectMany(name => name == AllHabits ? HabitNames : [name]).Distinct()];
 
-    /// <summary>A habit has a fixed protocol mode. Other workloads run in the modes that the user chose.</summary>
-    internal static IReadOnlyList<string> GetModes(string workload, IReadOnlyList<string> chosen) =>
-        Habit.Find(workload) is { } habit ? [habit.Mode] : chosen;
+    /// <summary>
+    /// Returns the protocol modes of a workload. An application habit has a fixed one. Other workloads run in the modes
+    /// that the user chose.
+    /// </summary>
+    internal static IReadOnlyList<string> GetModes(string workload, IReadOnlyList<string> chosenModes) =>
+        Habit.Find(workload) is { } habit ? [habit.Mode] : chosenModes;
 
     /// <summary>SQL to run once before the workload, if any.</summary>
     internal static string? GetSetupSql(string workload) =>
-        Habit.Find(workload)?.Schema ?? s_scripts.GetValueOrDefault(workload)?.SetupSql;
+        Habit.Find(workload)?.SetupSql ?? s_scripts.GetValueOrDefault(workload)?.SetupSql;
 
     /// <summary>Writes the workload's script, if it has one, and returns the arguments for pgbench.</summary>
     internal static async Task<IReadOnlyList<string>> CreateArgumentsAsync(

@@ -16,14 +16,15 @@ internal static class DcpExecutable
     internal static BenchProgram Serve(params (string Name, string Text)[] files) =>
         new("dcp", Version, [Placeholder, "serve", $"{{directory}}/{files[0].Name}"], files);
 
-    /// <param name="scratch">
-    /// Receives a copy of the executable if that user cannot access the original, for example in root's home directory.
+    /// <param name="scratchDirectory">
+    /// Receives a copy of the executable if the database's user cannot access the original, for example in root's home
+    /// directory.
     /// </param>
-    public static IReadOnlyList<string> GetCommand(string scratch)
+    public static IReadOnlyList<string> GetCommand(string scratchDirectory)
     {
         var program = Environment.ProcessPath ?? throw new BenchException("could not find the dcp executable");
         if (!IsAccessible(program))
-            program = Copy(program, scratch);
+            program = Copy(program, scratchDirectory);
 
         // When started as 'dotnet dcp.dll', the executable is dotnet.
         return Path.GetFileNameWithoutExtension(program) == "dotnet"
@@ -44,11 +45,11 @@ internal static class DcpExecutable
         return true;
     }
 
-    private static string Copy(string program, string scratch)
+    private static string Copy(string program, string scratchDirectory)
     {
         foreach (var file in Directory.GetFiles(Path.GetDirectoryName(program)!).Where(IsNeeded))
-            File.Copy(file, Path.Combine(scratch, Path.GetFileName(file)));
-        return Path.Combine(scratch, Path.GetFileName(program));
+            File.Copy(file, Path.Combine(scratchDirectory, Path.GetFileName(file)));
+        return Path.Combine(scratchDirectory, Path.GetFileName(program));
     }
 
     private static bool IsNeeded(string file) => Path.GetExtension(file) is not (".dbg" or ".pdb");

@@ -98,18 +98,18 @@ internal sealed partial class DelayRelay : IDisposable
 
     /// <summary>Like <see cref="Socket.Poll(TimeSpan, SelectMode)"/>, with a sub-millisecond timeout.</summary>
     /// <param name="socket">Null to just sleep.</param>
-    /// <param name="limit">Null for no timeout.</param>
-    private static unsafe bool WaitToRead(Socket? socket, TimeSpan? limit)
+    /// <param name="timeout">Null for no timeout.</param>
+    private static unsafe bool WaitToRead(Socket? socket, TimeSpan? timeout)
     {
         const short PollIn = 1;
         PollRequest request = new((int)(socket?.Handle ?? -1), PollIn, 0);
-        var (seconds, ticks) = Math.DivRem(limit?.Ticks ?? 0, TimeSpan.TicksPerSecond);
+        var (seconds, ticks) = Math.DivRem(timeout?.Ticks ?? 0, TimeSpan.TicksPerSecond);
         var time = stackalloc long[] { seconds, ticks * TimeSpan.NanosecondsPerTick };
-        return Poll(&request, 1, limit is null ? null : time, null) > 0;
+        return Poll(&request, 1, timeout is null ? null : time, null) > 0;
     }
 
     [LibraryImport("libc", EntryPoint = "ppoll")]
-    private static unsafe partial int Poll(PollRequest* requests, nuint count, long* limit, void* signals);
+    private static unsafe partial int Poll(PollRequest* requests, nuint count, long* timeout, void* signals);
 
     /// <summary>Linux's <c>struct pollfd</c>.</summary>
     private readonly record struct PollRequest(int Descriptor, short Events, short ReturnedEvents);

@@ -6,8 +6,8 @@ namespace Dcp.Bench;
 /// </summary>
 /// <param name="Mode">pgbench's <c>-M</c>.</param>
 /// <param name="Statements">Lines of a pgbench script. They may use <c>:aid</c> and <c>:tenant</c>.</param>
-/// <param name="Schema">SQL to run once after <c>pgbench -i</c>, if any.</param>
-internal sealed record Habit(string Name, string Mode, string Statements, string? Schema = null)
+/// <param name="SetupSql">SQL to run once after <c>pgbench -i</c>, if any.</param>
+internal sealed record Habit(string Name, string Mode, string Statements, string? SetupSql = null)
 {
     private const string Simple = "simple";
     private const string Extended = "extended";
@@ -152,6 +152,6 @@ internal sealed record Habit(string Name, string Mode, string Statements, string
             new("do-block", Simple, "DO $$ BEGIN PERFORM abalance FROM pgbench_accounts WHERE aid = :aid; END $$;\n"),
         ];
 
-    private static Habit Stateful(string name, string mode, string statements, string? schema = null) =>
-        new(name, mode, statements, schema) { LeavesState = true };
+    private static Habit Stateful(string name, string mode, string statements, string? setupSql = null) =>
+        new(name, mode, statements, setupSql) { LeavesState = true };
 }

@@ -15,7 +15,7 @@ namespace Dcp.Bench;
 /// </summary>
 internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
 {
-    private readonly ScramKeyCache _keys = new();
+    private readonly ScramKeyCache _keyCache = new();
 
     /// <returns>The results, with each login counted as a transaction.</returns>
     /// <exception cref="BenchException">A login failed.</exception>
@@ -27,15 +27,15 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
     )
     {
         var startedAt = Stopwatch.GetTimestamp();
-        var end = startedAt + (seconds * Stopwatch.Frequency);
+        var deadline = startedAt + (seconds * Stopwatch.Frequency);
 
         // One blocking thread per client has the lowest overhead.
-        var logins = await Task.WhenAll(
+        var loginCounts = await Task.WhenAll(
             Enumerable
                 .Range(0, clients)
                 .Select(_ =>
                     Task.Factory.StartNew(
-                        () => RepeatLogins(target, end, cancellation),
+                        () => RepeatLogins(target, deadline, cancellation),
                         cancellation,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
@@ -43,18 +43,18 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
                 )
         );
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
-        var total = logins.Sum();
+        var total = loginCounts.Sum();
         return new PgbenchOutput(total, 0, total / elapsed.TotalSeconds, clients * elapsed.TotalMilliseconds / total);
     }
 
-    private long RepeatLogins(BenchTarget target, long end, CancellationToken cancellation)
+    private long RepeatLogins(BenchTarget target, long deadline, CancellationToken cancellation)
     {
         var buffer = new byte[16 * 1024];
         ArrayBufferWriter<byte> output = new();
         long count = 0;
         try
         {
-            while (Stopwatch.GetTimestamp() < end)
+            while (Stopwatch.GetTimestamp() < deadline)
             {
                 cancellation.ThrowIfCancellationRequested();
                 LogIn(target, buffer, output);
@@ -76,8 +76,8 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
 
         // Direct connections to the database do not use TLS.
         using Stream stream = tls && target.Pid is not null ? StartTls(socket, buffer) : new NetworkStream(socket);
-        using MessageAssembler messages = new(buffer.Length);
-        BackendLogin login = new(ServerCredentials.FromPassword(postgres.User, postgres.UserPassword), _keys);
+        using MessageAssembler assembler = new(buffer.Length);
+        BackendLogin login = new(ServerCredentials.FromPassword(postgres.User, postgres.UserPassword), _keyCache);
         output.ResetWrittenCount();
         FrontendMessages.WriteStartupMessage(
             output,
@@ -88,7 +88,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         {
             stream.Write(output.WrittenSpan);
             output.ResetWrittenCount();
-            step = ReadLoginStep(stream, buffer, messages, login, output);
+            step = ReadLoginStep(stream, buffer, assembler, login, output);
         }
 
         if (login.Failure is { } failure)
@@ -101,7 +101,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
     private static LoginStep ReadLoginStep(
         Stream stream,
         byte[] buffer,
-        MessageAssembler messages,
+        MessageAssembler assembler,
         BackendLogin login,
         ArrayBufferWriter<byte> output
     )
@@ -114,7 +114,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
                 throw new IOException("the pooler closed the connection");
             for (var chunk = buffer.AsSpan(0, count); step == LoginStep.Continue; )
             {
-                var result = messages.Next(chunk, out var consumed, out var type, out var body);
+                var result = assembler.Next(chunk, out var consumed, out var type, out var body);
                 if (result == AssembleResult.NeedMore)
                     break;
                 if (result != AssembleResult.Message)

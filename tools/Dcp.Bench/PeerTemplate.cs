@@ -29,7 +29,7 @@ internal sealed record PeerTemplate(
             throw new BenchException($"--peer: {exception.Message}");
         }
 
-        Dictionary<string, string> head = new(StringComparer.Ordinal);
+        Dictionary<string, string> settings = new(StringComparer.Ordinal);
         List<(string Name, StringBuilder Text)> files = [];
         foreach (var line in text.Split('\n').Select(line => line.TrimEnd('\r')))
         {
@@ -38,14 +38,14 @@ internal sealed record PeerTemplate(
             else if (files.Count > 0)
                 files[^1].Text.Append(line).Append('\n');
             else if (line.Split('=', 2, StringSplitOptions.TrimEntries) is [var name and not ['#', ..], var value])
-                head[name] = value;
+                settings[name] = value;
         }
 
-        return head.TryGetValue("command", out var command)
+        return settings.TryGetValue("command", out var command)
             ? new PeerTemplate(
                 Path.GetFileNameWithoutExtension(path),
                 command,
-                head.GetValueOrDefault("version", ""),
+                settings.GetValueOrDefault("version", ""),
                 [.. files.Select(file => (file.Name, file.Text.ToString()))]
             )
             : throw new BenchException($"--peer {path}: missing line 'command = PROGRAM ARGUMENTS'");

@@ -9,7 +9,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
 {
     private static readonly int s_maxThreads = Math.Min(new ProcFiles().Cores(), 4);
 
-    private readonly LoginClients _logins = new(postgres, options.Tls);
+    private readonly LoginClients _loginClients = new(postgres, options.Tls);
 
     /// <summary>Creates everything that the scripts need.</summary>
     /// <exception cref="BenchException">pgbench failed.</exception>
@@ -35,22 +35,24 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         string mode,
         int clients,
         int seconds,
-        bool latency
+        bool logsLatency
     )
     {
         using PgbenchFiles files = new();
-        var (before, databaseBefore) = (target.ReadCpu(), BenchTarget.ReadProcessCpu(postgres.Pid));
+        var (cpuBefore, databaseCpuBefore) = (target.ReadCpuMicroseconds(), BenchTarget.ReadProcessCpu(postgres.Pid));
         var report =
             workload == BenchWorkloads.Login
-                ? await _logins.RunAsync(target, clients, seconds, cancellation)
-                : PgbenchOutput.Parse(await RunScriptAsync(target, workload, mode, clients, seconds, latency, files));
-        var cpu = target.ReadCpu() - before;
-        var databaseCpu = BenchTarget.ReadProcessCpu(postgres.Pid) - databaseBefore;
+                ? await _loginClients.RunAsync(target, clients, seconds, cancellation)
+                : PgbenchOutput.Parse(
+                    await RunScriptAsync(target, workload, mode, clients, seconds, logsLatency, files)
+                );
+        var cpu = target.ReadCpuMicroseconds() - cpuBefore;
+        var databaseCpu = BenchTarget.ReadProcessCpu(postgres.Pid) - databaseCpuBefore;
 
         // pgbench reports no rate if no transaction completed.
         if (report is null)
             throw new BenchException($"no transactions completed in {seconds} s");
-        var percentiles = latency ? files.ReadLatencies() : null;
+        var percentiles = logsLatency ? files.ReadLatencies() : null;
         return new BenchSample(
             report.Transactions,
             report.Failed,
@@ -59,7 +61,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
             target.Pid is null ? null : cpu / report.Transactions,
             percentiles?.P50,
             percentiles?.P99,
-            percentiles?.Longest,
+            percentiles?.Max,
             databaseCpu / report.Transactions
         );
     }
@@ -70,7 +72,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         string mode,
         int clients,
         int seconds,
-        bool latency,
+        bool logsLatency,
         PgbenchFiles files
     )
     {
@@ -84,8 +86,8 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
             arguments.Add("-C");
         if (options.Rate is { } rate)
             arguments.AddRange(["-R", $"{rate}"]);
-        if (latency)
-            arguments.AddRange(["-l", $"--log-prefix={files.Prefix}"]);
+        if (logsLatency)
+            arguments.AddRange(["-l", $"--log-prefix={files.LogPrefix}"]);
 
         // Direct connections to the database do not use TLS.
         return await RunAsync(target.Port, options.Tls && target.Pid is not null, arguments);

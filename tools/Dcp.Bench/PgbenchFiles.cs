@@ -10,10 +10,10 @@ internal sealed class PgbenchFiles : IDisposable
     public string Directory => _directory;
 
     /// <summary>For pgbench's <c>--log-prefix</c>.</summary>
-    public string Prefix => Path.Combine(_directory, "log");
+    public string LogPrefix => Path.Combine(_directory, "log");
 
     /// <summary>Latency percentiles and maximum, in milliseconds; null if no transaction was logged.</summary>
-    public (double P50, double P99, double Longest)? ReadLatencies()
+    public (double P50, double P99, double Max)? ReadLatencies()
     {
         List<int> microseconds =
         [

@@ -8,7 +8,7 @@ internal static class Poolers
     /// <summary>Headroom, because a client that reconnects immediately may briefly be counted twice.</summary>
     private const int SpareClients = 1000;
 
-    private const string Ini = """
+    private const string IniTemplate = """
         [databases]
         {database} = host={database_host} port={database_port}
         [pgbouncer]
@@ -36,20 +36,26 @@ internal static class Poolers
         CancellationToken cancellation
     )
     {
-        var users = ("userlist.txt", "\"{user}\" \"{password}\"\n");
+        var authFile = ("userlist.txt", "\"{user}\" \"{password}\"\n");
         if (name == BenchOptions.PgBouncer)
         {
             var program = options.PgBouncerPath ?? FindPgBouncer();
             var version = await BenchProgram.ReadFirstLineAsync(cancellation, program, "--version");
-            return new BenchProgram(name, version, [program, "{directory}/bench.ini"], ("bench.ini", Ini), users);
+            return new BenchProgram(
+                name,
+                version,
+                [program, "{directory}/bench.ini"],
+                ("bench.ini", IniTemplate),
+                authFile
+            );
         }
 
-        var (records, setting) =
+        var (versionSuffix, setting) =
             name == BenchOptions.DcpWithOpenSsl ? (" (tls_records = openssl)", "tls_records = openssl\n") : ("", "");
-        return DcpExecutable.Serve(("bench.ini", Ini + setting), users) with
+        return DcpExecutable.Serve(("bench.ini", IniTemplate + setting), authFile) with
         {
             Name = name,
-            Version = DcpExecutable.Version + records,
+            Version = DcpExecutable.Version + versionSuffix,
         };
     }
 
@@ -64,7 +70,7 @@ internal static class Poolers
         pooler with
         {
             Tls = options.Tls,
-            Values = new Dictionary<string, string>
+            Placeholders = new Dictionary<string, string>
             {
                 ["database"] = postgres.Database,
                 ["database_host"] = postgres.Host,
@@ -79,7 +85,7 @@ internal static class Poolers
         };
 
     private static string FindPgBouncer() =>
-        BenchProgram.Find("pgbouncer")
+        BenchProgram.FindExecutable("pgbouncer")
         ?? throw new BenchException(
             "PgBouncer is not installed (Debian, Ubuntu: apt-get install pgbouncer); install it or change --targets"
         );

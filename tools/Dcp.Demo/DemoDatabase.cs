@@ -21,7 +21,7 @@ internal static class DemoDatabase
         CancellationToken cancellation
     )
     {
-        if (options.Binary is not null && options.Database != Cockroach)
+        if (options.CockroachPath is not null && options.Database != Cockroach)
             throw new BadInputException($"--binary can only be used with --database {Cockroach}");
         if (options.Database is { } text and not Cockroach and not Postgres)
         {
@@ -32,10 +32,10 @@ internal static class DemoDatabase
                 );
         }
 
-        var program = options.Database == Postgres ? null : Find(options);
+        var program = options.Database == Postgres ? null : FindCockroach(options);
         if (program is not null)
             return await ScratchCockroach.StartAsync(program, cancellation);
-        ScratchPostgresOptions postgres = new() { MaxConnections = options.MaxConnections };
+        ScratchPostgresOptions postgresOptions = new() { MaxConnections = options.MaxConnections };
         if (!PostgresPrograms.AreInstalled)
         {
             report($"not found, downloading it to {PostgresDownloader.InstallDirectory} (nothing is installed)");
@@ -52,16 +52,16 @@ internal static class DemoDatabase
             }
         }
 
-        return await ScratchPostgres.StartAsync(postgres, cancellation);
+        return await ScratchPostgres.StartAsync(postgresOptions, cancellation);
     }
 
     /// <summary>The path of <c>cockroach</c>; null if it was neither requested nor found.</summary>
-    private static string? Find(DemoOptions options)
+    private static string? FindCockroach(DemoOptions options)
     {
-        if (options.Binary is { } named)
-            return File.Exists(named)
-                ? named
-                : throw new DatabaseUnavailableException($"--binary {named}: no such file");
+        if (options.CockroachPath is { } binary)
+            return File.Exists(binary)
+                ? binary
+                : throw new DatabaseUnavailableException($"--binary {binary}: no such file");
         var found = PostgresPrograms.FindOnPath("cockroach");
         return found is null && options.Database == Cockroach
             ? throw new DatabaseUnavailableException(

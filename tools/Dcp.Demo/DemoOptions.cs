@@ -21,9 +21,9 @@ internal sealed record DemoOptions
     public long? Iterations { get; init; }
 
     /// <summary>The numbers of clients for the throughput and latency curves.</summary>
-    public required IReadOnlyList<int> Steps { get; init; }
+    public required IReadOnlyList<int> ClientSteps { get; init; }
 
-    public required long Flights { get; init; }
+    public required long FlightCount { get; init; }
 
     /// <summary>Directory for results and report.</summary>
     public required string OutputPath { get; init; }
@@ -34,15 +34,15 @@ internal sealed record DemoOptions
     public string? Database { get; init; }
 
     /// <summary>Path of <c>cockroach</c>; null for the one on the PATH.</summary>
-    public string? Binary { get; init; }
+    public string? CockroachPath { get; init; }
 
     /// <summary>The largest number of clients in any run.</summary>
-    public int MaxConnections => Steps.Append(Connections).Max();
+    public int MaxConnections => ClientSteps.Append(Connections).Max();
 
     /// <summary>The command line that repeats this demo, with all defaults spelled out and no passwords.</summary>
     public string Command =>
         $"dcp demo --connections {Connections} --pool-size {PoolSize} --workers {Workers} --rounds {Rounds} --duration {Duration.TotalSeconds}"
-        + $"{(Iterations is { } cycles ? $" --iterations {cycles}" : "")} --steps {string.Join(',', Steps)} --flights {Flights}"
+        + $"{(Iterations is { } cycles ? $" --iterations {cycles}" : "")} --steps {string.Join(',', ClientSteps)} --flights {FlightCount}"
         + (
             Database is null
                 ? ""
@@ -52,14 +52,14 @@ internal sealed record DemoOptions
 
 /// <summary>Default number and length of a demo's runs.</summary>
 /// <param name="Seconds">Duration of a run.</param>
-/// <param name="Steps">The numbers of clients for the throughput and latency curves.</param>
+/// <param name="ClientSteps">The numbers of clients for the throughput and latency curves.</param>
 internal sealed record DemoSize(
     int Connections,
     int Workers,
     int Rounds,
     double Seconds,
-    IReadOnlyList<int> Steps,
-    int Flights
+    IReadOnlyList<int> ClientSteps,
+    int FlightCount
 )
 {
     /// <summary>Takes about two and a half minutes on two idle cores.</summary>

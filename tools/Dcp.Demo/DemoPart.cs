@@ -15,7 +15,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
     public bool NeedsFreshData => Name.Length == 0;
 
     /// <summary>Each cycle reads one row by ID, with no updates and no think time.</summary>
-    private static readonly Dictionary<string, string> TinyReads = new()
+    private static readonly Dictionary<string, string> SingleReadArguments = new()
     {
         ["schedule_freq"] = "0",
         ["status_freq"] = "0",
@@ -32,7 +32,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
     /// A typical application mix: lookups, searches and updates of single flights, and an occasional batch. There is no
     /// think time, so every client is always busy.
     /// </summary>
-    private static readonly Dictionary<string, string> Mix = new()
+    private static readonly Dictionary<string, string> MixedArguments = new()
     {
         ["schedule_freq"] = "1",
         ["status_freq"] = "9",
@@ -57,12 +57,12 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
                 Iterations = options.Iterations,
                 Duration = options.Iterations is null ? options.Duration : null,
                 WarmUp = options.Iterations is null ? options.Duration / 2 : TimeSpan.Zero,
-                Arguments = Mix,
+                Arguments = MixedArguments,
             }
         );
 
     /// <summary>Increasing numbers of clients. The main comparison supplies one point and is not repeated.</summary>
-    public static DemoPart Clients(DemoOptions options) =>
+    public static DemoPart ByClientCount(DemoOptions options) =>
         new(
             "clients",
             "By number of clients",
@@ -70,27 +70,27 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             HasControl: false,
             CreateStepOptions(
                 options,
-                options.Steps.Any(step => step != options.Connections)
-                    ? [.. options.Steps.Where(step => step != options.Connections)]
+                options.ClientSteps.Any(step => step != options.Connections)
+                    ? [.. options.ClientSteps.Where(step => step != options.Connections)]
                     : [options.Connections]
             ) with
             {
                 Title = "By number of clients",
-                Arguments = Mix,
+                Arguments = MixedArguments,
             }
         );
 
     /// <summary>Few clients and the smallest statement, where a pooler's overhead is most visible.</summary>
-    public static DemoPart Tiny(DemoOptions options) =>
+    public static DemoPart PoolingOverhead(DemoOptions options) =>
         new(
             "tiny",
             "Pooling overhead",
             options.Rounds,
             options.Rounds > 1 && NeedsControl(options),
-            CreateStepOptions(options, [options.Steps.Min()]) with
+            CreateStepOptions(options, [options.ClientSteps.Min()]) with
             {
                 Title = "Pooling overhead: few clients, single-row reads",
-                Arguments = TinyReads,
+                Arguments = SingleReadArguments,
                 Duration = options.Duration / 4,
                 WarmUp = options.Duration / 12,
             }
@@ -100,7 +100,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
     /// Latencies for users that arrive independently of each other, while the database is not saturated.
     /// </summary>
     /// <param name="cyclesPerSecond">Throughput of the slower target.</param>
-    public static DemoPart Rate(DemoOptions options, double cyclesPerSecond) =>
+    public static DemoPart AtFixedRate(DemoOptions options, double cyclesPerSecond) =>
         new(
             "rate",
             "At a fixed rate",
@@ -112,7 +112,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
                 Duration = options.Duration,
                 WarmUp = options.Duration / 3,
                 Rate = Math.Max(1, Math.Round(0.7 * cyclesPerSecond)),
-                Arguments = Mix,
+                Arguments = MixedArguments,
             }
         );
 
@@ -135,12 +135,12 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             Workers = options.Workers,
 
             // Keeps the work the same in all runs, since not every transaction pooler supports prepared statements.
-            Prepare = false,
+            PreparesStatements = false,
         };
 
-    public string GetRunName(bool isManaged, bool isControl, int round)
+    public string GetRunName(bool isPooled, bool isControl, int round)
     {
-        var target = isManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget;
+        var target = isPooled ? RunGroup.PooledTarget : RunGroup.DirectTarget;
         return $"{DemoProgram.WorkloadName}{(Name.Length == 0 ? "" : $".{Name}")}.{target}"
             + $"{(isControl ? "-again" : "")}.r{round}";
     }

@@ -28,7 +28,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     /// <exception cref="BadInputException">An option is invalid.</exception>
     public static void Validate(DemoOptions options)
     {
-        foreach (var part in (DemoPart[])[DemoPart.Comparison(options), DemoPart.Clients(options)])
+        foreach (var part in (DemoPart[])[DemoPart.Comparison(options), DemoPart.ByClientCount(options)])
             RunPlan.Create(part.BaseOptions with { Uri = "postgresql://demo" });
     }
 
@@ -42,14 +42,14 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         await LoadAsync(database, cancellation);
         await RunPartAsync(DemoPart.Comparison(options), database, cancellation);
         display.WriteLine(Findings.DescribeAll(RunGroup.CreateAll(_results)[0])[0]);
-        var slower = _results
+        var slowerRate = _results
             .GroupBy(run => run.Target)
             .Min(target =>
                 RoundStats.From(target.Select(run => (double?)RunMetrics.CyclesPerSecond(run)))!.Value.Median
             );
-        await RunInterleavedAsync(DemoPart.Clients(options), database, cancellation);
-        await RunPartAsync(DemoPart.Rate(options, slower), database, cancellation);
-        await RunPartAsync(DemoPart.Tiny(options), database, cancellation);
+        await RunInterleavedAsync(DemoPart.ByClientCount(options), database, cancellation);
+        await RunPartAsync(DemoPart.AtFixedRate(options, slowerRate), database, cancellation);
+        await RunPartAsync(DemoPart.PoolingOverhead(options), database, cancellation);
         return _results;
     }
 
@@ -69,7 +69,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private async Task LoadAsync(IWorkloadDatabase database, CancellationToken cancellation)
     {
         var step = display.Begin("Data");
-        Dictionary<string, string> sizes = new() { ["flights"] = $"{options.Flights}" };
+        Dictionary<string, string> sizes = new() { ["flights"] = $"{options.FlightCount}" };
         var elapsed = await new WorkloadSetup(time).RunAsync(
             WorkloadName,
             database.UserUri.OriginalString,
@@ -77,7 +77,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             new LoadProgress(step),
             cancellation
         );
-        step.End($"{options.Flights:#,0} flights in {elapsed.TotalSeconds:0.0} s");
+        step.End($"{options.FlightCount:#,0} flights in {elapsed.TotalSeconds:0.0} s");
     }
 
     /// <summary>Runs a part in rounds, rotating the order of the targets.</summary>
@@ -86,28 +86,29 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         for (var round = 1; round <= part.Rounds; round++)
         {
             // The rounds also show run-to-run variation, so one control run is enough.
-            (bool IsManaged, bool IsControl)[] targets =
+            (bool IsPooled, bool IsControl)[] targets =
                 part.HasControl && round == 1
                     ? [(false, false), (true, false), (false, true)]
                     : [(false, false), (true, false)];
             for (var index = 0; index < targets.Length; index++)
             {
-                var (isManaged, isControl) = targets[(index + round - 1) % targets.Length];
+                var (isPooled, isControl) = targets[(index + round - 1) % targets.Length];
                 var runOptions = part.BaseOptions with
                 {
-                    RunName = part.GetRunName(isManaged, isControl, round),
+                    RunName = part.GetRunName(isPooled, isControl, round),
                     Round = round,
                     IsControl = isControl,
-                    Target = isManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget,
+                    Target = isPooled ? RunGroup.PooledTarget : RunGroup.DirectTarget,
                     Seed = _seed + round,
                 };
-                var where =
-                    isManaged ? "through dcp"
+                var targetLabel =
+                    isPooled ? "through dcp"
                     : isControl ? "direct again"
                     : "direct";
-                var title = part.Rounds == 1 ? $"{part.Title}, {where}" : $"{part.Title}, round {round}, {where}";
+                var title =
+                    part.Rounds == 1 ? $"{part.Title}, {targetLabel}" : $"{part.Title}, round {round}, {targetLabel}";
                 _results.Add(
-                    await RunOneAsync(title, runOptions, database, isManaged, part.NeedsFreshData, cancellation)
+                    await RunOneAsync(title, runOptions, database, isPooled, part.NeedsFreshData, cancellation)
                 );
             }
         }
@@ -130,12 +131,12 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                 {
                     Steps = [],
                     Connections = connections,
-                    RunName = part.GetRunName(targetResults.IsManaged, isControl: false, round: 1),
+                    RunName = part.GetRunName(targetResults.IsPooled, isControl: false, round: 1),
                     Round = 1,
-                    Target = targetResults.IsManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget,
+                    Target = targetResults.IsPooled ? RunGroup.PooledTarget : RunGroup.DirectTarget,
                     Seed = _seed + 1,
                 };
-                var title = $"{part.Title}, {(targetResults.IsManaged ? "through dcp" : "direct")}";
+                var title = $"{part.Title}, {(targetResults.IsPooled ? "through dcp" : "direct")}";
                 try
                 {
                     targetResults.Levels.Add(
@@ -143,7 +144,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                             title,
                             runOptions,
                             database,
-                            targetResults.IsManaged,
+                            targetResults.IsPooled,
                             part.NeedsFreshData,
                             cancellation
                         )
@@ -168,16 +169,16 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         string title,
         RunOptions runOptions,
         IWorkloadDatabase database,
-        bool isManaged,
-        bool isFresh,
+        bool isPooled,
+        bool needsFreshData,
         CancellationToken cancellation
     )
     {
         var step = display.Begin(title);
         step.Report(0, "preparing the database");
-        if (isFresh && database is ScratchPostgres scratch)
-            await scratch.RestoreAsync(cancellation);
-        else if (isFresh)
+        if (needsFreshData && database is ScratchPostgres scratch)
+            await scratch.SaveOrRestoreAsync(cancellation);
+        else if (needsFreshData)
             await new WorkloadSetup(time).ReloadAsync(
                 WorkloadName,
                 database.UserUri.OriginalString,
@@ -189,9 +190,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             database.AdminUri.OriginalString,
             cancellation
         );
-        if (!isManaged)
+        if (!isPooled)
             return await MeasureAsync(step, runOptions, database, null, cancellation);
-        await using var pool = await ManagedPool.StartAsync(
+        await using var pool = await DemoPooler.StartAsync(
             database,
             options.PoolSize,
             options.MaxConnections,
@@ -204,7 +205,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         IDemoStep step,
         RunOptions runOptions,
         IWorkloadDatabase database,
-        ManagedPool? pool,
+        DemoPooler? pool,
         CancellationToken cancellation
     )
     {
@@ -229,7 +230,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         cancellation.ThrowIfCancellationRequested();
         result = await sampler.AddToAsync(result);
         step.End(Describe(result));
-        return RunConditions.AddTo(result, options, isManaged: pool is not null);
+        return RunConditions.AddTo(result, options, isPooled: pool is not null);
     }
 
     private static string Describe(RunResult result)
@@ -245,9 +246,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private static partial Regex RunNames();
 
     /// <summary>Results of one target, for each number of clients so far.</summary>
-    private sealed class TargetResults(bool isManaged)
+    private sealed class TargetResults(bool isPooled)
     {
-        public bool IsManaged => isManaged;
+        public bool IsPooled => isPooled;
 
         public List<RunResult> Levels { get; } = [];
 

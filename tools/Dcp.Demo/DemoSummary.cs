@@ -17,12 +17,15 @@ internal static class DemoSummary
                 {
                     var findings = Findings.DescribeAll(group);
                     return group.Kind == RunKind.Work
-                        ? string.Join('\n', [TextWidth.Wrap(findings[0], width), "", .. List(findings.Skip(1))])
-                        : string.Join('\n', [Heading(group), .. List(findings)]);
+                        ? string.Join(
+                            '\n',
+                            [TextWidth.Wrap(findings[0], width), "", .. FormatBullets(findings.Skip(1))]
+                        )
+                        : string.Join('\n', [Heading(group), .. FormatBullets(findings)]);
                 })
         );
 
-        IEnumerable<string> List(IEnumerable<string> findings) =>
+        IEnumerable<string> FormatBullets(IEnumerable<string> findings) =>
             findings.Select(finding => TextWidth.Wrap($"- {finding}", width, "  "));
     }
 

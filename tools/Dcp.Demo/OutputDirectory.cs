@@ -47,11 +47,14 @@ internal sealed class OutputDirectory
             // Leftover runs of the previous demo would otherwise appear in this report.
             HashSet<string> written = [.. results.Select(result => result.RunName + RunResultFile.Extension)];
             foreach (
-                var old in Directory.EnumerateFiles(_path).Where(file => IsRunFile(Path.GetFileName(file))).ToArray()
+                var oldFile in Directory
+                    .EnumerateFiles(_path)
+                    .Where(file => IsRunFile(Path.GetFileName(file)))
+                    .ToArray()
             )
             {
-                if (!written.Contains(Path.GetFileName(old)))
-                    File.Delete(old);
+                if (!written.Contains(Path.GetFileName(oldFile)))
+                    File.Delete(oldFile);
             }
 
             return ReportBuilder.Write(_path);

@@ -7,24 +7,24 @@ namespace Dcp.Demo;
 /// <summary>Adds the demo's command line and the machine to a run's result; the runner does not know them.</summary>
 internal static class RunConditions
 {
-    public static RunResult AddTo(RunResult result, DemoOptions options, bool isManaged)
+    public static RunResult AddTo(RunResult result, DemoOptions options, bool isPooled)
     {
-        Dictionary<string, string> all = new(result.Options)
+        Dictionary<string, string> runOptions = new(result.Options)
         {
             ["command"] = options.Command,
-            ["flights"] = $"{options.Flights}",
+            ["flights"] = $"{options.FlightCount}",
             ["program"] = RuntimeFeature.IsDynamicCodeCompiled ? "quick build (JIT-compiled)" : "native",
             ["host"] = HostDescription.Read() + "; shared by the clients, dcp and the database",
         };
-        if (isManaged)
+        if (isPooled)
         {
-            all["pool_mode"] = "transaction";
-            all["default_pool_size"] = $"{options.PoolSize}";
+            runOptions["pool_mode"] = "transaction";
+            runOptions["default_pool_size"] = $"{options.PoolSize}";
         }
 
         return result with
         {
-            Options = all,
+            Options = runOptions,
         };
     }
 }

@@ -5,11 +5,11 @@ namespace Dcp.Lab;
 /// <summary>A fencing action handled by the lab's BMC.</summary>
 /// <param name="At">The time of the action on the machine's monotonic clock, as returned by
 /// <see cref="TimeProvider.GetTimestamp"/>.</param>
-/// <param name="Done">False if the BMC refused the action.</param>
-internal sealed record FenceEvent(long At, string Host, bool Done)
+/// <param name="WasExecuted">False if the BMC refused the action.</param>
+internal sealed record FenceEvent(long At, string Host, bool WasExecuted)
 {
     internal static void Append(LabDirectory lab, FenceEvent fencing) =>
-        File.AppendAllText(lab.FenceLog, $"{fencing.At} {fencing.Host} {(fencing.Done ? "off" : "refused")}\n");
+        File.AppendAllText(lab.FenceLog, $"{fencing.At} {fencing.Host} {(fencing.WasExecuted ? "off" : "refused")}\n");
 
     internal static IReadOnlyList<FenceEvent> Read(LabDirectory lab) =>
         !File.Exists(lab.FenceLog)

@@ -57,11 +57,11 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
                     await host.BootAsync();
                     return "ok";
                 case "off" or "reboot" when File.Exists(lab.RefuseFencingFile):
-                    FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, Done: false));
+                    FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, WasExecuted: false));
                     return "error: refused";
                 case "off" or "reboot":
                     await host.PowerOffAsync();
-                    FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, Done: true));
+                    FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, WasExecuted: true));
                     if (action == "reboot")
                         _ = BootLaterAsync(host);
                     return "ok";

@@ -42,14 +42,14 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     private async Task<LabHosts> CreateAsync(CancellationToken cancellation)
     {
         WriteFiles();
-        LabSwitch network = new(lab);
-        await network.StartAsync();
+        LabSwitch labSwitch = new(lab);
+        await labSwitch.StartAsync();
         LabHosts hosts = new(lab);
         await hosts.Client.BootAsync();
         await LabProcesses.StartAsync(
             lab,
             $"{lab.Root}/bmc.log",
-            network.WrapCommand([.. SelfCommand.Arguments, "lab", "bmc", "--name", lab.Name])
+            labSwitch.WrapCommand([.. SelfCommand.Arguments, "lab", "bmc", "--name", lab.Name])
         );
         log("preparing the database");
         await hosts.Database.CreateAsync(cancellation);
@@ -59,9 +59,11 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             LabPlan.Nodes(info.Nodes),
             CorosyncTiming.For(info.Nodes, info.TokenMs)
         );
-        var cib = Cib.Document(LabPlan.Model(info)).ToString();
+        var cib = Cib.CreateDocument(LabPlan.Model(info)).ToString();
         var key = AuthKey.Create();
-        ClusterBundle.Create(conf, key, cib, LabPlan.PoolerConfig(info), LabPlan.Nodes(info.Nodes)).Write(lab.Bundle);
+        ClusterBundle
+            .Create(conf, key, cib, LabPlan.PoolerConfig(info), LabPlan.Nodes(info.Nodes))
+            .Write(lab.BundleFile);
         foreach (var host in hosts.Nodes)
         {
             host.Install(conf, key, cib, LabPlan.PoolerConfig(info));
@@ -83,7 +85,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         TimeToVip = clock.GetElapsedTime(startedAt);
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
         await BalanceVipsAsync(hosts, cancellation);
-        await new LabPortForwarder(lab).StartAsync(network);
+        await new LabPortForwarder(lab).StartAsync(labSwitch);
         return hosts;
     }
 
@@ -114,11 +116,11 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         foreach (
             var directory in new[]
             {
-                lab.Scripts,
-                lab.Hosts,
-                $"{lab.Layers}/etc",
-                $"{lab.Layers}/usr/sbin",
-                $"{lab.Layers}/usr/lib/ocf/resource.d/{ResourceNames.Provider}",
+                lab.ScriptsDirectory,
+                lab.HostsDirectory,
+                $"{lab.LayersDirectory}/etc",
+                $"{lab.LayersDirectory}/usr/sbin",
+                $"{lab.LayersDirectory}/usr/lib/ocf/resource.d/{ResourceNames.Provider}",
             }
         )
             Directory.CreateDirectory(directory);
@@ -126,19 +128,22 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         foreach (var script in new[] { "database.sh", "host.sh", "service.sh" })
         {
             using var source = typeof(LabBuilder).Assembly.GetManifestResourceStream(script)!;
-            using var target = File.Create($"{lab.Scripts}/{script}");
+            using var target = File.Create($"{lab.ScriptsDirectory}/{script}");
             source.CopyTo(target);
         }
 
-        WriteProgram($"{lab.Layers}/usr/sbin/{LabPlan.FenceAgent}", SelfCommand.CreateExecScript("lab", "fence"));
-        AgentScripts.Write($"{lab.Layers}/usr/lib/ocf/resource.d");
+        WriteProgram(
+            $"{lab.LayersDirectory}/usr/sbin/{LabPlan.FenceAgent}",
+            SelfCommand.CreateExecScript("lab", "fence")
+        );
+        AgentScripts.Write($"{lab.LayersDirectory}/usr/lib/ocf/resource.d");
     }
 
     private static void WriteProgram(string path, string text)
     {
         File.WriteAllText(path, text);
         if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(path, AgentScripts.Mode);
+            File.SetUnixFileMode(path, AgentScripts.ExecutableMode);
     }
 
     private string ReadLogs(LabHosts hosts) => string.Concat(hosts.Nodes.Select(host => lab.ReadLogTails(host.Name)));

@@ -99,7 +99,7 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
         string[] command =
         [
             "bash",
-            $"{lab.Scripts}/database.sh",
+            $"{lab.ScriptsDirectory}/database.sh",
             lab.HostDirectory(host.Name),
             PostgresPrograms.FindDirectory(),
             account.Uid.ToString(CultureInfo.InvariantCulture),

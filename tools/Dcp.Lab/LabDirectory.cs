@@ -12,7 +12,7 @@ internal sealed partial class LabDirectory
     /// </summary>
     internal const string MarkerVariable = "DCP_LAB";
 
-    private const string Parent = "/run/dcp-lab";
+    private const string ParentDirectory = "/run/dcp-lab";
 
     private static readonly string[] s_logs = ["boot.log", "postgres.log", "log/corosync.out", "log/pacemakerd.out"];
 
@@ -28,13 +28,13 @@ internal sealed partial class LabDirectory
 
     internal string Name { get; }
 
-    internal string Root => $"{Parent}/{Name}";
+    internal string Root => $"{ParentDirectory}/{Name}";
 
-    internal string Scripts => $"{Root}/scripts";
+    internal string ScriptsDirectory => $"{Root}/scripts";
 
-    internal string Layers => $"{Root}/layers";
+    internal string LayersDirectory => $"{Root}/layers";
 
-    internal string Hosts => $"{Root}/hosts";
+    internal string HostsDirectory => $"{Root}/hosts";
 
     /// <summary>While this file exists, the lab refuses to fence hosts.</summary>
     internal string RefuseFencingFile => $"{Root}/refuse-fencing";
@@ -48,11 +48,11 @@ internal sealed partial class LabDirectory
     /// <summary>
     /// The bundle, as <c>init</c> writes it for a real cluster. A host that has left can use it to rejoin.
     /// </summary>
-    internal string Bundle => $"{Root}/cluster.tar";
+    internal string BundleFile => $"{Root}/cluster.tar";
 
     internal bool Exists => Directory.Exists(Root);
 
-    internal string HostDirectory(string host) => $"{Hosts}/{host}";
+    internal string HostDirectory(string host) => $"{HostsDirectory}/{host}";
 
     /// <summary>The last lines of a host's logs, to append to an error message.</summary>
     internal string ReadLogTails(string host) =>

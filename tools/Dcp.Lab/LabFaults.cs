@@ -24,7 +24,9 @@ internal sealed class LabFaults(LabHosts hosts)
         if (target.Name == holder.Name)
             return target.Name;
         List<string> command = ["crm_resource", "--resource", ResourceNames.Vip(0)];
-        Check(await target.RunAsync([.. command, "--move", "--node", target.Name], s_moveTimeout, cancellation));
+        ThrowIfFailed(
+            await target.RunAsync([.. command, "--move", "--node", target.Name], s_moveTimeout, cancellation)
+        );
         try
         {
             for (
@@ -41,7 +43,7 @@ internal sealed class LabFaults(LabHosts hosts)
         {
             // Clear the location constraint, which would otherwise pin the VIP to that host permanently.
             await Polling.RetryAsync(async () =>
-                Check(await target.RunAsync([.. command, "--clear"], cancellation: CancellationToken.None))
+                ThrowIfFailed(await target.RunAsync([.. command, "--clear"], cancellation: CancellationToken.None))
             );
         }
 
@@ -52,7 +54,7 @@ internal sealed class LabFaults(LabHosts hosts)
     internal static async Task KillAsync(LabHost host, string part)
     {
         if (part == "dcp")
-            ProcessSignal.Send(RequirePooler(host), ProcessSignal.Kill);
+            ProcessSignal.Send(RequirePoolerPid(host), ProcessSignal.Kill);
         else
             await host.PowerOffAsync();
     }
@@ -65,10 +67,10 @@ internal sealed class LabFaults(LabHosts hosts)
         if (part == "dcp")
         {
             // Freeze the supervisor first, or it would resume the pooler.
-            var pooler = RequirePooler(host);
-            if (LabProcesses.GetParent(pooler) is { } supervisor)
-                ProcessSignal.Send(supervisor, ProcessSignal.Stop);
-            ProcessSignal.Send(pooler, ProcessSignal.Stop);
+            var poolerPid = RequirePoolerPid(host);
+            if (LabProcesses.GetParent(poolerPid) is { } supervisorPid)
+                ProcessSignal.Send(supervisorPid, ProcessSignal.Stop);
+            ProcessSignal.Send(poolerPid, ProcessSignal.Stop);
         }
         else
             host.SignalAll(ProcessSignal.Stop);
@@ -78,7 +80,7 @@ internal sealed class LabFaults(LabHosts hosts)
     internal static async Task CutAsync(LabHost host, string part)
     {
         if (part == "db")
-            Check(await host.RunAsync(["ip", "route", "replace", "unreachable", LabPlan.DatabaseNetwork]));
+            ThrowIfFailed(await host.RunAsync(["ip", "route", "replace", "unreachable", LabPlan.DatabaseNetwork]));
         else
             await host.SetLinkAsync(up: false);
     }
@@ -99,10 +101,10 @@ internal sealed class LabFaults(LabHosts hosts)
         await host.RunAsync(["ip", "route", "delete", "unreachable", LabPlan.DatabaseNetwork]);
     }
 
-    private static int RequirePooler(LabHost host) =>
+    private static int RequirePoolerPid(LabHost host) =>
         host.FindPoolerPid() ?? throw new ClusterException($"dcp is not running on {host.Name}");
 
-    private static void Check(ToolResult result)
+    private static void ThrowIfFailed(ToolResult result)
     {
         if (!result.Ok)
             throw new ClusterException(result.ErrorMessage);

@@ -11,8 +11,8 @@ namespace Dcp.Lab;
 /// </summary>
 internal static class LabFenceAgent
 {
-    private const int Failed = 1;
-    private const int Off = 2;
+    private const int ExitFailed = 1;
+    private const int ExitOff = 2;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
 
     internal static string Metadata { get; } =
@@ -72,23 +72,23 @@ internal static class LabFenceAgent
                 await output.WriteLineAsync(plug);
                 return 0;
             case "monitor":
-                return await RequestAsync(options, "ping", error) == "ok" ? 0 : Failed;
+                return await RequestAsync(options, "ping", error) == "ok" ? 0 : ExitFailed;
             case "on" or "off" or "reboot" or "status" when plug.Length > 0:
                 return await RequestAsync(options, $"{action} {plug}", error) switch
                 {
                     "ok" or "on" => 0,
-                    "off" => Off,
-                    _ => Failed,
+                    "off" => ExitOff,
+                    _ => ExitFailed,
                 };
             default:
                 await error.WriteLineAsync($"cannot perform action '{action}' on plug '{plug}'");
-                return Failed;
+                return ExitFailed;
         }
     }
 
     private static async Task<string> RequestAsync(Dictionary<string, string> options, string request, TextWriter error)
     {
-        using CancellationTokenSource timer = new(s_timeout);
+        using CancellationTokenSource timeout = new(s_timeout);
         try
         {
             using TcpClient client = new() { NoDelay = true };
@@ -96,19 +96,19 @@ internal static class LabFenceAgent
                 options.GetValueOrDefault("ipport"),
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
-                out var given
+                out var configuredPort
             )
-                ? given
+                ? configuredPort
                 : LabPlan.BmcPort;
             await client.ConnectAsync(
-                IPAddress.Parse(options.GetValueOrDefault("ip") ?? LabPlan.Bmc.ToString()),
+                IPAddress.Parse(options.GetValueOrDefault("ip") ?? LabPlan.BmcAddress.ToString()),
                 port,
-                timer.Token
+                timeout.Token
             );
             await using var stream = client.GetStream();
-            await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(request + "\n"), timer.Token);
+            await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(request + "\n"), timeout.Token);
             using StreamReader reader = new(stream);
-            var response = await reader.ReadLineAsync(timer.Token) ?? "no response";
+            var response = await reader.ReadLineAsync(timeout.Token) ?? "no response";
             if (response.StartsWith("error", StringComparison.Ordinal))
                 await error.WriteLineAsync(response);
             return response;

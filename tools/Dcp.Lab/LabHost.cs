@@ -74,19 +74,19 @@ internal sealed class LabHost(LabDirectory lab, string name)
             return;
         await _switch.UnplugAsync(name);
         var address = $"{LabPlan.GetAddress(name)}/{LabPlan.PrefixLength}";
-        var isMember = name is not (LabPlan.Client or LabPlan.Database or LabPlan.Standby);
+        var isMember = name is not (LabPlan.ClientHost or LabPlan.DatabaseHost or LabPlan.Standby);
         List<string> command =
         [
-            .. LabNamespace.Unshare,
+            .. LabNamespace.UnshareCommand,
             "bash",
-            $"{lab.Scripts}/{(isMember ? "host.sh" : "service.sh")}",
+            $"{lab.ScriptsDirectory}/{(isMember ? "host.sh" : "service.sh")}",
             lab.Root,
             name,
             address,
             LabPlan.GetAddress6(name),
         ];
-        var init = await _namespace.StartAsync(command);
-        await _switch.PlugInAsync(name, init);
+        var initPid = await _namespace.StartAsync(command);
+        await _switch.PlugInAsync(name, initPid);
     }
 
     /// <summary>Cuts the host's power, and waits until its processes and its network link are gone.</summary>
@@ -116,9 +116,9 @@ internal sealed class LabHost(LabDirectory lab, string name)
 
     internal Task<ToolResult> RunAsync(
         IEnumerable<string> command,
-        TimeSpan? limit = null,
+        TimeSpan? timeout = null,
         CancellationToken cancellation = default
-    ) => ExternalTool.RunAsync(WrapCommand(command), limit ?? ExternalTool.DefaultTimeout, cancellation);
+    ) => ExternalTool.RunAsync(WrapCommand(command), timeout ?? ExternalTool.DefaultTimeout, cancellation);
 
     internal Task SetLinkAsync(bool up) => _switch.SetLinkAsync(name, up);
 
@@ -135,9 +135,9 @@ internal sealed class LabHost(LabDirectory lab, string name)
 
     /// <summary>The pooler itself, not its supervisor.</summary>
     internal int? FindPoolerPid() =>
-        InitPid is { } init
+        InitPid is { } initPid
             ? LabProcesses
-                .FindInNamespace(init)
+                .FindInNamespace(initPid)
                 .Cast<int?>()
                 .FirstOrDefault(pid => LabProcesses.ReadCommandLine(pid!.Value).Contains("--supervised"))
             : null;
@@ -147,18 +147,18 @@ internal sealed class LabHost(LabDirectory lab, string name)
     {
         try
         {
-            if (InitPid is not { } init)
+            if (InitPid is not { } initPid)
                 return false;
             if (address.AddressFamily == AddressFamily.InterNetworkV6)
             {
                 var digits = Convert.ToHexStringLower(address.GetAddressBytes());
-                return File.ReadLines($"/proc/{init}/net/if_inet6")
+                return File.ReadLines($"/proc/{initPid}/net/if_inet6")
                     .Any(line => line.StartsWith(digits, StringComparison.Ordinal));
             }
 
             // Each address has its own line, and its type is on the next one; their indentation depends on the depth in
             // the trie.
-            var lines = File.ReadAllLines($"/proc/{init}/net/fib_trie");
+            var lines = File.ReadAllLines($"/proc/{initPid}/net/fib_trie");
             return lines
                 .Zip(lines.Skip(1))
                 .Any(pair =>

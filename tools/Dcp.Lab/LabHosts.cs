@@ -24,7 +24,7 @@ internal sealed class LabHosts
 
     internal IReadOnlyList<IPAddress> Vips => LabPlan.GetVips(Info);
 
-    internal LabHost Client => new(Lab, LabPlan.Client);
+    internal LabHost Client => new(Lab, LabPlan.ClientHost);
 
     internal LabDatabase Database => new(Lab, Info);
 
@@ -67,25 +67,28 @@ internal sealed class LabHosts
         {
             if (host.InitPid is null)
                 return $"{host.Name} is powered off";
-            if (host.FindPoolerPid() is { } pooler && LabProcesses.IsFrozen(pooler))
+            if (host.FindPoolerPid() is { } poolerPid && LabProcesses.IsFrozen(poolerPid))
                 return $"dcp is frozen on {host.Name}";
         }
 
         if (await QueryClusterAsync(cancellation) is not { } view)
             return "no coordinator has been elected";
-        if (!view.Quorum)
+        if (!view.HasQuorum)
             return "no quorum";
         foreach (var host in Nodes)
         {
-            if (view.Nodes.FirstOrDefault(node => node.Name == host.Name) is not { Online: true, Unclean: false } node)
+            if (
+                view.Nodes.FirstOrDefault(node => node.Name == host.Name)
+                is not { IsOnline: true, IsUnclean: false } node
+            )
                 return $"{host.Name} is not a cluster member";
-            if (node.Database != "1")
+            if (node.DatabaseAttribute != "1")
                 return $"{host.Name} cannot reach any database";
             if (
-                !view.Resources.Any(found =>
-                    found.IsPooler
-                    && found.Node == host.Name
-                    && found is { Active: true, Failed: false, IsSettled: true }
+                !view.Resources.Any(resource =>
+                    resource.IsPooler
+                    && resource.Node == host.Name
+                    && resource is { IsActive: true, HasFailed: false, IsSettled: true }
                 )
             )
                 return $"dcp is not running on {host.Name}";
@@ -106,12 +109,12 @@ internal sealed class LabHosts
 
     /// <exception cref="ClusterException">The cluster still has a problem when the timeout expires; the message
     /// describes it.</exception>
-    internal async Task WaitUntilStableAsync(TimeSpan limit, CancellationToken cancellation = default)
+    internal async Task WaitUntilStableAsync(TimeSpan timeout, CancellationToken cancellation = default)
     {
         for (var startedAt = TimeProvider.System.GetTimestamp(); await FindProblemAsync(cancellation) is { } problem; )
         {
-            if (TimeProvider.System.GetElapsedTime(startedAt) > limit)
-                throw new ClusterException($"the cluster did not settle within {limit.TotalSeconds} s: {problem}");
+            if (TimeProvider.System.GetElapsedTime(startedAt) > timeout)
+                throw new ClusterException($"the cluster did not settle within {timeout.TotalSeconds} s: {problem}");
             await Task.Delay(200, cancellation);
         }
     }

@@ -11,7 +11,7 @@ namespace Dcp.Lab;
 internal sealed class LabNamespace(LabDirectory lab, string name)
 {
     /// <summary>Runs a command in temporary namespaces.</summary>
-    internal static readonly string[] Unshare =
+    internal static readonly string[] UnshareCommand =
     [
         "unshare",
         "--mount",
@@ -28,7 +28,7 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
 
     private string PidFile => $"{lab.HostDirectory(name)}/init.pid";
 
-    internal string Log => $"{lab.HostDirectory(name)}/boot.log";
+    internal string LogFile => $"{lab.HostDirectory(name)}/boot.log";
 
     /// <summary>The process ID of init as seen from this machine; null if it is not running.</summary>
     internal int? InitPid
@@ -53,35 +53,35 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
     internal async Task<int> StartAsync(IReadOnlyList<string> command)
     {
         Directory.CreateDirectory(lab.HostDirectory(name));
-        var parent = await LabProcesses.StartAsync(lab, Log, command);
+        var parentPid = await LabProcesses.StartAsync(lab, LogFile, command);
         for (
             var startedAt = TimeProvider.System.GetTimestamp();
             TimeProvider.System.GetElapsedTime(startedAt) < s_timeout;
 
         )
         {
-            if (LabProcesses.GetChild(parent) is { } init && LabProcesses.GetStartTime(init) is { } start)
+            if (LabProcesses.GetChild(parentPid) is { } initPid && LabProcesses.GetStartTime(initPid) is { } startTime)
             {
-                await File.WriteAllTextAsync(PidFile, $"{init} {start}");
-                return init;
+                await File.WriteAllTextAsync(PidFile, $"{initPid} {startTime}");
+                return initPid;
             }
 
-            if (LabProcesses.GetStartTime(parent) is null)
+            if (LabProcesses.GetStartTime(parentPid) is null)
                 break;
             await Task.Delay(s_pollInterval);
         }
 
         throw new ClusterException(
-            $"cannot create namespaces for {name}: {string.Join(' ', File.ReadLines(Log).TakeLast(2))}"
+            $"cannot create namespaces for {name}: {string.Join(' ', File.ReadLines(LogFile).TakeLast(2))}"
         );
     }
 
     /// <summary>Kills init, and with it all processes in its namespace. Returns when none is left.</summary>
     internal async Task KillAsync()
     {
-        if (InitPid is not { } init)
+        if (InitPid is not { } initPid)
             return;
-        ProcessSignal.Send(init, ProcessSignal.Kill);
+        ProcessSignal.Send(initPid, ProcessSignal.Kill);
         for (var startedAt = TimeProvider.System.GetTimestamp(); InitPid is not null; await Task.Delay(s_pollInterval))
         {
             if (TimeProvider.System.GetElapsedTime(startedAt) > s_timeout)

@@ -20,8 +20,8 @@ internal static class LabPlan
     internal const int DashboardPort = 8404;
     internal const int DatabasePort = 5432;
     internal const int BmcPort = 6230;
-    internal const string Client = "client";
-    internal const string Database = "db";
+    internal const string ClientHost = "client";
+    internal const string DatabaseHost = "db";
 
     /// <summary>The host that begins as the standby. Each failover swaps the roles.</summary>
     internal const string Standby = "db2";
@@ -33,10 +33,10 @@ internal static class LabPlan
 
     /// <summary>The first VIP, which the drill uses.</summary>
     internal static readonly IPAddress Vip = Address(100);
-    internal static readonly IPAddress Bmc = Address(254);
+    internal static readonly IPAddress BmcAddress = Address(254);
 
     /// <summary>The addresses of both database hosts.</summary>
-    internal static readonly string DatabaseNetwork = $"{GetAddress(Database)}/31";
+    internal static readonly string DatabaseNetwork = $"{GetAddress(DatabaseHost)}/31";
 
     internal static IReadOnlyList<string> NodeNames(int count) => [.. Enumerable.Range(1, count).Select(HostName)];
 
@@ -44,7 +44,7 @@ internal static class LabPlan
         [.. Enumerable.Range(1, count).Select(i => new ClusterNode(HostName(i), i, [Address(i)]))];
 
     internal static IReadOnlyList<string> DatabaseHosts(LabInfo info) =>
-        info.HasStandby ? [Database, Standby] : [Database];
+        info.HasStandby ? [DatabaseHost, Standby] : [DatabaseHost];
 
     internal static IPAddress GetAddress(string host) => Address(HostNumber(host));
 
@@ -71,21 +71,21 @@ internal static class LabPlan
                         "eth0"
                     )),
             ],
-            Fencing =
+            FenceDevices =
             [
                 .. NodeNames(info.Nodes)
                     .Select(node => new FenceDevice(
                         node,
                         FenceAgent,
                         [
-                            new("ip", Bmc.ToString()),
+                            new("ip", BmcAddress.ToString()),
                             new("ipport", BmcPort.ToString(CultureInfo.InvariantCulture)),
                             new("plug", node),
                         ]
                     )),
             ],
             PoolerFile = ClusterBundle.PoolerFile,
-            FencingSeconds = 20,
+            FencingTimeoutSeconds = 20,
             Port = PoolerPort,
             DrainSeconds = 15,
             CoordinatorWait = "200ms",
@@ -115,8 +115,11 @@ internal static class LabPlan
             [cluster]
             name = lab
             {string.Join('\n', Nodes(info.Nodes).Select(node => $"node {node.Name} = {node.Addresses[0]}"))}
-            {string.Join('\n', Model(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.Prefix} {vip.Interface}"))}
-            {string.Join('\n', Model(info).Fencing.Select(FormatFenceLine))}
+            {string.Join(
+                '\n',
+                Model(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.PrefixLength} {vip.Interface}")
+            )}
+            {string.Join('\n', Model(info).FenceDevices.Select(FormatFenceLine))}
 
             """;
 
@@ -135,15 +138,15 @@ internal static class LabPlan
     private static int HostNumber(string host) =>
         host switch
         {
-            Client => 250,
-            Database => 200,
+            ClientHost => 250,
+            DatabaseHost => 200,
             Standby => 201,
             _ => int.Parse(host.AsSpan(2), NumberStyles.None, CultureInfo.InvariantCulture),
         };
 
     private static string HostName(int number) => $"ha{number}";
 
-    private static IPAddress Address(int last) => new([10, 77, 0, (byte)last]);
+    private static IPAddress Address(int hostNumber) => new([10, 77, 0, (byte)hostNumber]);
 
-    private static IPAddress Address6(int last) => IPAddress.Parse($"fd77::{last}");
+    private static IPAddress Address6(int hostNumber) => IPAddress.Parse($"fd77::{hostNumber}");
 }

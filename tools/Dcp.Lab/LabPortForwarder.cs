@@ -13,7 +13,7 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed partial class LabPortForwarder(LabDirectory lab)
 {
-    private const int NetworkNamespace = 0x40000000;
+    private const int CloneNewNet = 0x40000000;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
@@ -22,21 +22,21 @@ internal sealed partial class LabPortForwarder(LabDirectory lab)
     private string PortsFile => $"{lab.Root}/doors";
 
     /// <summary>The ports on 127.0.0.1 for PostgreSQL clients and the dashboard; null if there are none.</summary>
-    internal (int Pooler, int Page)? Ports =>
-        File.Exists(PortsFile) && File.ReadAllText(PortsFile).Split(' ') is [var pooler, var page]
-            ? (int.Parse(pooler, CultureInfo.InvariantCulture), int.Parse(page, CultureInfo.InvariantCulture))
+    internal (int Pooler, int Dashboard)? Ports =>
+        File.Exists(PortsFile) && File.ReadAllText(PortsFile).Split(' ') is [var pooler, var dashboard]
+            ? (int.Parse(pooler, CultureInfo.InvariantCulture), int.Parse(dashboard, CultureInfo.InvariantCulture))
             : null;
 
     /// <summary>
     /// Starts the process, which listens on the loopback interface of the caller's network namespace.
     /// </summary>
-    internal async Task StartAsync(LabSwitch network)
+    internal async Task StartAsync(LabSwitch labSwitch)
     {
         var outerNamespace = $"/proc/{Environment.ProcessId}/ns/net";
         await LabProcesses.StartAsync(
             lab,
             $"{lab.Root}/doors.log",
-            network.WrapCommand([.. SelfCommand.Arguments, "lab", "doors", "--name", lab.Name, outerNamespace])
+            labSwitch.WrapCommand([.. SelfCommand.Arguments, "lab", "doors", "--name", lab.Name, outerNamespace])
         );
         for (var startedAt = TimeProvider.System.GetTimestamp(); Ports is null; await Task.Delay(s_pollInterval))
         {
@@ -63,7 +63,7 @@ internal sealed partial class LabPortForwarder(LabDirectory lab)
     private static IEnumerable<TcpListener> ListenIn(string namespacePath)
     {
         using var handle = File.OpenHandle(namespacePath);
-        if (SetNamespace((int)handle.DangerousGetHandle(), NetworkNamespace) != 0)
+        if (SetNamespace((int)handle.DangerousGetHandle(), CloneNewNet) != 0)
             throw new ClusterException($"cannot enter {namespacePath}: {Marshal.GetLastPInvokeErrorMessage()}");
         foreach (var port in s_targetPorts)
             yield return Listen(port) ?? Listen(0)!;

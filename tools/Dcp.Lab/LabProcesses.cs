@@ -8,14 +8,14 @@ namespace Dcp.Lab;
 internal static class LabProcesses
 {
     /// <summary>Starts a command in its own session with the lab's marker, and returns its process ID.</summary>
-    internal static async Task<int> StartAsync(LabDirectory lab, string log, IReadOnlyList<string> command)
+    internal static async Task<int> StartAsync(LabDirectory lab, string logFile, IReadOnlyList<string> command)
     {
         List<string> words =
         [
             "sh",
             "-c",
             "setsid \"$@\" </dev/null >>\"$0\" 2>&1 & echo $!",
-            log,
+            logFile,
             "env",
             $"{LabDirectory.MarkerVariable}={lab.Name}",
             .. command,
@@ -50,10 +50,10 @@ internal static class LabProcesses
         }
     }
 
-    /// <summary>All processes in the pid namespace of <paramref name="init"/>, itself included.</summary>
-    internal static IReadOnlyList<int> FindInNamespace(int init)
+    /// <summary>All processes in the pid namespace of <paramref name="initPid"/>, itself included.</summary>
+    internal static IReadOnlyList<int> FindInNamespace(int initPid)
     {
-        var pidNamespace = GetNamespace(init);
+        var pidNamespace = GetNamespace(initPid);
         return pidNamespace is null ? [] : [.. ListAll().Where(pid => GetNamespace(pid) == pidNamespace)];
     }
 

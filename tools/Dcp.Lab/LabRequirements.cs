@@ -29,7 +29,7 @@ internal static class LabRequirements
         if (FindMissingPackages() is { Count: > 0 } packages)
             return $"missing packages: {string.Join(' ', packages)} (use 'dcp lab up --install' or apt-get)";
         var probe = await ExternalTool.RunAsync(
-            [.. LabNamespace.Unshare, "ip", "link", "add", "br0", "type", "bridge"],
+            [.. LabNamespace.UnshareCommand, "ip", "link", "add", "br0", "type", "bridge"],
             ExternalTool.DefaultTimeout
         );
         return probe.Ok ? null : $"cannot create a network namespace with a bridge: {probe.ErrorMessage}";

@@ -23,15 +23,15 @@ internal sealed record LabStatus(
         var ports = new LabPortForwarder(hosts.Lab).Ports;
         return new LabStatus(
             hosts.Lab.Name,
-            view?.Quorum ?? false,
+            view?.HasQuorum ?? false,
             view?.Coordinator,
-            view?.Fencing ?? false,
+            view?.IsFencingEnabled ?? false,
             [.. hosts.Nodes.Select(host => GetHostStatus(host, view, hosts.Vips))],
             await hosts.FindProblemAsync(),
             ports is { Pooler: var port }
                 ? $"postgresql://{LabPlan.User}@127.0.0.1:{port}/{LabPlan.DatabaseName}"
                 : null,
-            ports is { Page: var page } ? $"http://127.0.0.1:{page}/" : null
+            ports is { Dashboard: var dashboardPort } ? $"http://127.0.0.1:{dashboardPort}/" : null
         );
     }
 
@@ -63,19 +63,19 @@ internal sealed record LabStatus(
             node switch
             {
                 null => "unknown",
-                { Unclean: true } => "UNCLEAN",
-                { Online: true } => "online",
+                { IsUnclean: true } => "UNCLEAN",
+                { IsOnline: true } => "online",
                 _ => "offline",
             },
             [.. Enumerable.Range(0, vips.Count).Where(i => host.HasAddress(vips[i])).Select(ResourceNames.Vip)],
             dcp switch
             {
                 null => "-",
-                { Failed: true } => "FAILED",
-                { Active: true } => "running",
+                { HasFailed: true } => "FAILED",
+                { IsActive: true } => "running",
                 _ => "stopped",
             },
-            node?.Database switch
+            node?.DatabaseAttribute switch
             {
                 "1" => "reached",
                 "0" => "UNREACHABLE",

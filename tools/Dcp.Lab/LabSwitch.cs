@@ -18,7 +18,7 @@ internal sealed class LabSwitch(LabDirectory lab)
 
     internal async Task StartAsync()
     {
-        var init = await _namespace.StartAsync([
+        var initPid = await _namespace.StartAsync([
             "unshare",
             "--net",
             "--pid",
@@ -33,14 +33,14 @@ internal sealed class LabSwitch(LabDirectory lab)
             ["link", "add", Bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0"],
             // By default a bridge inherits a port's MAC address, which could change whenever a host boots.
             ["link", "set", Bridge, "address", BridgeMac, "up"],
-            ["address", "add", $"{LabPlan.Bmc}/{LabPlan.PrefixLength}", "dev", Bridge],
+            ["address", "add", $"{LabPlan.BmcAddress}/{LabPlan.PrefixLength}", "dev", Bridge],
         ];
         foreach (var step in steps)
-            await IpAsync(init, step);
+            await IpAsync(initPid, step);
     }
 
     /// <summary>Connects a host to the bridge.</summary>
-    internal async Task PlugInAsync(string host, int init)
+    internal async Task PlugInAsync(string host, int initPid)
     {
         await IpAsync(
             RequireInitPid(),
@@ -56,7 +56,7 @@ internal sealed class LabSwitch(LabDirectory lab)
                 "address",
                 LabPlan.GetMac(host),
                 "netns",
-                init.ToString(CultureInfo.InvariantCulture),
+                initPid.ToString(CultureInfo.InvariantCulture),
             ]
         );
         await IpAsync(RequireInitPid(), ["link", "set", host, "master", Bridge, "up"]);
@@ -64,7 +64,7 @@ internal sealed class LabSwitch(LabDirectory lab)
 
     /// <summary>Permanently removes a host's link; does nothing if it has none.</summary>
     internal Task UnplugAsync(string host) =>
-        ExternalTool.RunAsync(Command(RequireInitPid(), ["link", "delete", host]), ExternalTool.DefaultTimeout);
+        ExternalTool.RunAsync(IpCommand(RequireInitPid(), ["link", "delete", host]), ExternalTool.DefaultTimeout);
 
     /// <summary>Sets a host's link up or down.</summary>
     internal Task SetLinkAsync(string host, bool up) =>
@@ -79,9 +79,9 @@ internal sealed class LabSwitch(LabDirectory lab)
     private int RequireInitPid() =>
         InitPid ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; clean up with 'dcp lab down'");
 
-    private static Task<string> IpAsync(int init, IEnumerable<string> arguments) =>
-        ExternalTool.GetOutputAsync(Command(init, arguments));
+    private static Task<string> IpAsync(int initPid, IEnumerable<string> arguments) =>
+        ExternalTool.GetOutputAsync(IpCommand(initPid, arguments));
 
-    private static IReadOnlyList<string> Command(int init, IEnumerable<string> arguments) =>
-        ["nsenter", "-t", init.ToString(CultureInfo.InvariantCulture), "-n", "ip", .. arguments];
+    private static IReadOnlyList<string> IpCommand(int initPid, IEnumerable<string> arguments) =>
+        ["nsenter", "-t", initPid.ToString(CultureInfo.InvariantCulture), "-n", "ip", .. arguments];
 }

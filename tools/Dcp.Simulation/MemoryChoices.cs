@@ -16,7 +16,7 @@ internal sealed class MemoryChoices(int? seed, int? splitSeed = null)
     /// <summary>A number below <paramref name="count"/>; 0 without a seed.</summary>
     internal int Pick(int count) => _random is null || count < 2 ? 0 : _random.Next(count);
 
-    internal bool Flip() => _random is not null && _random.Next(2) == 0;
+    internal bool FlipCoin() => _random is not null && _random.Next(2) == 0;
 
     /// <summary>The number of bytes to transfer in one step: often all, sometimes just a few or one.</summary>
     internal int NextSendSize(int length) => NextSize(_random, length);
@@ -25,7 +25,7 @@ internal sealed class MemoryChoices(int? seed, int? splitSeed = null)
     internal int NextReceiveSize(int length, bool maySplit) => NextSize(_random ?? (maySplit ? _splits : null), length);
 
     /// <summary>The number of bytes in transit that survive a reset: all, or any smaller number.</summary>
-    internal int BytesKeptOnReset() => Flip() ? Pick(16 * 1024) : int.MaxValue;
+    internal int BytesKeptOnReset() => FlipCoin() ? Pick(16 * 1024) : int.MaxValue;
 
     internal void RecordEvent(int eventKind, int detail) =>
         Fingerprint = (((Fingerprint ^ (uint)eventKind) * 1099511628211) ^ (uint)detail) * 1099511628211;

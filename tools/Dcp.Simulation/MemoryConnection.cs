@@ -18,11 +18,11 @@ internal sealed class MemoryConnection(
 {
     private MemoryConnection? _peer;
     private volatile MemoryReactor? _homeReactor;
-    private int _queued;
-    private Block? _sending;
-    private bool _receiving;
-    private bool _stopping;
-    private bool _released;
+    private int _isScheduled;
+    private Block? _sendBlock;
+    private bool _isReceiving;
+    private bool _isStopRequested;
+    private bool _isReleased;
 
     private protected override EndPoint? PeerEndPoint => address.Remote;
 
@@ -37,9 +37,9 @@ internal sealed class MemoryConnection(
     public MemoryReactor? HomeReactor => _homeReactor;
 
     private bool HasWork =>
-        _released
-            ? _sending is not null
-            : _stopping || (_receiving && input.CanRead) || (_sending is not null && output.CanWrite);
+        _isReleased
+            ? _sendBlock is not null
+            : _isStopRequested || (_isReceiving && input.CanRead) || (_sendBlock is not null && output.CanWrite);
 
     internal static void Pair(MemoryConnection first, MemoryConnection second) =>
         (first._peer, second._peer) = (second, first);
@@ -47,7 +47,7 @@ internal sealed class MemoryConnection(
     /// <summary>Schedules this connection on its reactor. Any thread.</summary>
     internal void Notify()
     {
-        if (Interlocked.Exchange(ref _queued, 1) == 0)
+        if (Interlocked.Exchange(ref _isScheduled, 1) == 0)
             _homeReactor?.ScheduleWork(this);
     }
 
@@ -57,7 +57,7 @@ internal sealed class MemoryConnection(
         var home = (MemoryReactor)Reactor;
         home.Add(this);
         _homeReactor = home;
-        _queued = 1;
+        _isScheduled = 1;
         home.ScheduleWork(this);
     }
 
@@ -66,14 +66,14 @@ internal sealed class MemoryConnection(
     /// </summary>
     public void Process(MemoryChoices choices)
     {
-        Interlocked.Exchange(ref _queued, 0);
+        Interlocked.Exchange(ref _isScheduled, 0);
         var home = _homeReactor;
-        var sendFirst = choices.Flip();
+        var sendFirst = choices.FlipCoin();
         if (sendFirst)
             Send(choices);
         if (!ReferenceEquals(home, _homeReactor))
             return;
-        if (_stopping && !choices.Flip())
+        if (_isStopRequested && !choices.FlipCoin())
             ReportStop();
         else
             Deliver(choices);
@@ -85,19 +85,19 @@ internal sealed class MemoryConnection(
 
     private protected override void StartReceive()
     {
-        _receiving = true;
+        _isReceiving = true;
         Notify();
     }
 
     private protected override void StopReceive()
     {
-        _stopping = true;
+        _isStopRequested = true;
         Notify();
     }
 
     private protected override void StartSend(Block block)
     {
-        _sending = block;
+        _sendBlock = block;
         Notify();
     }
 
@@ -113,17 +113,20 @@ internal sealed class MemoryConnection(
     /// </summary>
     private protected override void Release()
     {
-        _released = true;
-        _receiving = _stopping = false;
+        _isReleased = true;
+        _isReceiving = _isStopRequested = false;
         var home = (MemoryReactor)Reactor;
         home.Remove(this);
-        var aborted = Error != SocketError.Success;
-        var unread = input.CloseReader();
-        var keep = aborted ? home.Choices.BytesKeptOnReset() : int.MaxValue;
-        output.CloseWriter(aborted || unread ? MemoryPipe.CloseKind.Reset : MemoryPipe.CloseKind.Graceful, keep);
-        home.Choices.RecordEvent(id, aborted ? -2 : -1);
+        var isAborted = Error != SocketError.Success;
+        var hadUnreadBytes = input.CloseReader();
+        var keptBytes = isAborted ? home.Choices.BytesKeptOnReset() : int.MaxValue;
+        output.CloseWriter(
+            isAborted || hadUnreadBytes ? MemoryPipe.CloseKind.Reset : MemoryPipe.CloseKind.Graceful,
+            keptBytes
+        );
+        home.Choices.RecordEvent(id, isAborted ? -2 : -1);
         _peer!.Notify();
-        if (_sending is not null)
+        if (_sendBlock is not null)
             Notify();
     }
 
@@ -137,23 +140,23 @@ internal sealed class MemoryConnection(
 
     private void Send(MemoryChoices choices)
     {
-        if (_sending is not { } block)
+        if (_sendBlock is not { } block)
             return;
-        if (_released)
+        if (_isReleased)
         {
-            _sending = null;
+            _sendBlock = null;
             OnSent(0);
             return;
         }
 
-        var filled = block.WrittenSpan;
-        var accepted = output.Write(filled[..choices.NextSendSize(filled.Length)]);
-        if (accepted == 0 && filled.Length > 0)
+        var bytes = block.WrittenSpan;
+        var accepted = output.Write(bytes[..choices.NextSendSize(bytes.Length)]);
+        if (accepted == 0 && bytes.Length > 0)
             return;
-        _sending = null;
+        _sendBlock = null;
         if (accepted < 0)
         {
-            OnFailed(SocketError.ConnectionReset, sending: true);
+            OnFailed(SocketError.ConnectionReset, isSendFailure: true);
             return;
         }
 
@@ -163,7 +166,7 @@ internal sealed class MemoryConnection(
 
     private unsafe void Deliver(MemoryChoices choices)
     {
-        if (!_receiving)
+        if (!_isReceiving)
             return;
         var bytes = input.Peek();
         if (bytes.Length > 0)
@@ -177,20 +180,20 @@ internal sealed class MemoryConnection(
             return;
         }
 
-        var end = input.EndState;
-        if (end == MemoryPipe.CloseKind.None)
+        var closeKind = input.EndState;
+        if (closeKind == MemoryPipe.CloseKind.None)
             return;
-        _receiving = _stopping = false;
+        _isReceiving = _isStopRequested = false;
         choices.RecordEvent(id, 0);
-        if (end == MemoryPipe.CloseKind.Graceful)
+        if (closeKind == MemoryPipe.CloseKind.Graceful)
             OnInputEnded();
         else
-            OnFailed(SocketError.ConnectionReset, sending: false);
+            OnFailed(SocketError.ConnectionReset, isSendFailure: false);
     }
 
     private void ReportStop()
     {
-        _receiving = _stopping = false;
+        _isReceiving = _isStopRequested = false;
         OnReceiveStopped();
     }
 }

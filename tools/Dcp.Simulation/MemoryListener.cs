@@ -8,30 +8,30 @@ namespace Dcp.Simulation;
 /// or randomly with a seed.
 /// </summary>
 internal sealed class MemoryListener(
-    MemoryListenerTable names,
+    MemoryListenerTable table,
     EndPoint endPoint,
-    bool shared,
+    bool isShared,
     Action<Connection> onAccepted,
     MemoryReactor[] reactors
 ) : Listener
 {
-    private int _next = -1;
+    private int _lastReactorIndex = -1;
 
     public override EndPoint LocalEndPoint => endPoint;
 
     /// <summary>True if several listeners may use the same address.</summary>
-    internal bool IsShared => shared;
+    internal bool IsShared => isShared;
 
     public override ValueTask UnbindAsync()
     {
-        names.Unbind(this);
+        table.Unbind(this);
         return ValueTask.CompletedTask;
     }
 
     internal MemoryReactor NextReactor(MemoryChoices choices) =>
         choices.IsShuffled
             ? reactors[choices.Pick(reactors.Length)]
-            : reactors[(int)((uint)Interlocked.Increment(ref _next) % reactors.Length)];
+            : reactors[(int)((uint)Interlocked.Increment(ref _lastReactorIndex) % reactors.Length)];
 
     /// <summary>Called on the connection's reactor.</summary>
     internal void Accept(Connection connection)

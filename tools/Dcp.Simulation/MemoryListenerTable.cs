@@ -7,12 +7,12 @@ namespace Dcp.Simulation;
 /// <summary>Maps addresses to listeners. Thread-safe.</summary>
 internal sealed class MemoryListenerTable
 {
-    private const int FirstEphemeral = 40_000;
+    private const int FirstEphemeralPort = 40_000;
 
     private readonly Lock _gate = new();
     private readonly List<MemoryListener> _listeners = [];
     private readonly HashSet<EndPoint> _blackholed = [];
-    private int _port = FirstEphemeral;
+    private int _nextPort = FirstEphemeralPort;
 
     internal MemoryListener Bind(
         EndPoint endPoint,
@@ -23,15 +23,19 @@ internal sealed class MemoryListenerTable
     {
         lock (_gate)
         {
-            var bound = endPoint is IPEndPoint { Port: 0 } ip ? new IPEndPoint(ip.Address, NextPort()) : endPoint;
+            var boundEndPoint = endPoint is IPEndPoint { Port: 0 } ip
+                ? new IPEndPoint(ip.Address, NextPort())
+                : endPoint;
             if (
-                _listeners.Exists(other => other.LocalEndPoint.Equals(bound) && !(other.IsShared && settings.ReusePort))
+                _listeners.Exists(other =>
+                    other.LocalEndPoint.Equals(boundEndPoint) && !(other.IsShared && settings.ReusePort)
+                )
             )
             {
                 throw new SocketException((int)SocketError.AddressAlreadyInUse);
             }
 
-            MemoryListener listener = new(this, bound, settings.ReusePort, onAccepted, reactors);
+            MemoryListener listener = new(this, boundEndPoint, settings.ReusePort, onAccepted, reactors);
             _listeners.Add(listener);
             return listener;
         }
@@ -63,17 +67,17 @@ internal sealed class MemoryListenerTable
             return _listeners.Find(listener => listener.LocalEndPoint.Equals(endPoint))
                 ?? _listeners.Find(listener =>
                     endPoint is IPEndPoint requested
-                    && listener.LocalEndPoint is IPEndPoint all
-                    && all.Port == requested.Port
-                    && (all.Address.Equals(IPAddress.Any) || all.Address.Equals(IPAddress.IPv6Any))
+                    && listener.LocalEndPoint is IPEndPoint wildcard
+                    && wildcard.Port == requested.Port
+                    && (wildcard.Address.Equals(IPAddress.Any) || wildcard.Address.Equals(IPAddress.IPv6Any))
                 );
         }
     }
 
     private int NextPort()
     {
-        var port = _port;
-        _port = port == IPEndPoint.MaxPort ? FirstEphemeral : port + 1;
+        var port = _nextPort;
+        _nextPort = port == IPEndPoint.MaxPort ? FirstEphemeralPort : port + 1;
         return port;
     }
 

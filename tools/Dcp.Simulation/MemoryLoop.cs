@@ -3,17 +3,17 @@ namespace Dcp.Simulation;
 /// <summary>The thread of a reactor, if it has one. Sleeps until woken or until the next timer.</summary>
 internal sealed class MemoryLoop(MemoryReactor reactor)
 {
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly object _gate = new();
-    private int _sleeping;
-    private volatile bool _started;
-    private volatile bool _stopped;
+    private int _isSleeping;
+    private volatile bool _isStarted;
+    private volatile bool _isStopped;
 
-    internal bool IsStarted => _started;
+    internal bool IsStarted => _isStarted;
 
     internal void Start()
     {
-        _started = true;
+        _isStarted = true;
         new Thread(Run) { IsBackground = true, Name = $"memory reactor {reactor.Index}" }.Start();
     }
 
@@ -23,14 +23,14 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
         reactor.Post(() =>
         {
             reactor.AbortAll();
-            _stopped = true;
+            _isStopped = true;
         });
-        return _ended.Task;
+        return _completion.Task;
     }
 
     internal void Wake()
     {
-        if (!_started || Interlocked.Exchange(ref _sleeping, 0) == 0)
+        if (!_isStarted || Interlocked.Exchange(ref _isSleeping, 0) == 0)
             return;
         lock (_gate)
             Monitor.Pulse(_gate);
@@ -38,18 +38,18 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
 
     private void Run()
     {
-        reactor.RunUntil(() => _stopped, Sleep);
-        _ended.SetResult();
+        reactor.RunUntil(() => _isStopped, Sleep);
+        _completion.SetResult();
     }
 
     private void Sleep()
     {
         lock (_gate)
         {
-            Interlocked.Exchange(ref _sleeping, 1);
+            Interlocked.Exchange(ref _isSleeping, 1);
             if (!reactor.IsRunnable)
                 Monitor.Wait(_gate, GetSleepTime());
-            Interlocked.Exchange(ref _sleeping, 0);
+            Interlocked.Exchange(ref _isSleeping, 0);
         }
     }
 
@@ -57,9 +57,9 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
     {
         if (reactor.NextDue == long.MaxValue)
             return Timeout.InfiniteTimeSpan;
-        var left = reactor.Elapsed(reactor.Clock.GetTimestamp(), reactor.NextDue);
-        return left <= TimeSpan.Zero
+        var remaining = reactor.Elapsed(reactor.Clock.GetTimestamp(), reactor.NextDue);
+        return remaining <= TimeSpan.Zero
             ? TimeSpan.Zero
-            : TimeSpan.FromMilliseconds(Math.Min(left.TotalMilliseconds + 1, 60_000));
+            : TimeSpan.FromMilliseconds(Math.Min(remaining.TotalMilliseconds + 1, 60_000));
     }
 }

@@ -69,9 +69,9 @@ internal sealed class MemoryPipe(int capacity)
                 return 0;
             _ring ??= ArrayPool<byte>.Shared.Rent(capacity);
             var offset = (_start + _count) % capacity;
-            var first = Math.Min(accepted, capacity - offset);
-            bytes[..first].CopyTo(_ring.AsSpan(offset));
-            bytes[first..accepted].CopyTo(_ring);
+            var firstPartLength = Math.Min(accepted, capacity - offset);
+            bytes[..firstPartLength].CopyTo(_ring.AsSpan(offset));
+            bytes[firstPartLength..accepted].CopyTo(_ring);
             _count += accepted;
             return accepted;
         }
@@ -96,9 +96,9 @@ internal sealed class MemoryPipe(int capacity)
             _count -= count;
             if (_count == 0)
                 Free();
-            var wake = _isWriterWaiting;
+            var shouldWakeWriter = _isWriterWaiting;
             _isWriterWaiting = false;
-            return wake;
+            return shouldWakeWriter;
         }
     }
 
@@ -124,11 +124,11 @@ internal sealed class MemoryPipe(int capacity)
     {
         lock (_gate)
         {
-            var lost = _count > 0 || _isWriterWaiting;
+            var hadUnreadBytes = _count > 0 || _isWriterWaiting;
             _isReaderClosed = true;
             _count = 0;
             Free();
-            return lost;
+            return hadUnreadBytes;
         }
     }
 

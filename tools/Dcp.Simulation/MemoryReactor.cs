@@ -10,10 +10,10 @@ namespace Dcp.Simulation;
 public sealed class MemoryReactor : Reactor
 {
     private readonly MemoryTransport _transport;
-    private readonly List<Slot<Connection>> _sends = [];
-    private readonly ConcurrentQueue<IMemoryConnection> _incoming = new();
-    private readonly List<Slot<IMemoryConnection>> _work = [];
-    private readonly HashSet<Connection> _open = [];
+    private readonly List<Slot<Connection>> _queuedSends = [];
+    private readonly ConcurrentQueue<IMemoryConnection> _scheduled = new();
+    private readonly List<Slot<IMemoryConnection>> _runnable = [];
+    private readonly HashSet<Connection> _connections = [];
     private readonly MemoryLoop _loop;
 
     internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, MemoryChoices choices)
@@ -32,9 +32,9 @@ public sealed class MemoryReactor : Reactor
     internal bool IsRunnable =>
         HasPosted
         || HasReady
-        || _sends.Count > 0
-        || _work.Count > 0
-        || !_incoming.IsEmpty
+        || _queuedSends.Count > 0
+        || _runnable.Count > 0
+        || !_scheduled.IsEmpty
         || NextTimerAt <= Clock.GetTimestamp();
 
     /// <summary>The time of the next timer.</summary>
@@ -70,24 +70,24 @@ public sealed class MemoryReactor : Reactor
         return completion.Task;
     }
 
-    internal override void QueueSend(Connection connection) => _sends.Add(new(connection));
+    internal override void QueueSend(Connection connection) => _queuedSends.Add(new(connection));
 
     internal void Add(Connection connection)
     {
-        _open.Add(connection);
+        _connections.Add(connection);
         ConnectionCount++;
     }
 
     internal void Remove(Connection connection)
     {
-        if (_open.Remove(connection))
+        if (_connections.Remove(connection))
             ConnectionCount--;
     }
 
     /// <summary>Schedules a connection's work. Any thread.</summary>
-    internal void ScheduleWork(IMemoryConnection end)
+    internal void ScheduleWork(IMemoryConnection connection)
     {
-        _incoming.Enqueue(end);
+        _scheduled.Enqueue(connection);
         if (!IsCurrent)
             Wake();
     }
@@ -101,14 +101,14 @@ public sealed class MemoryReactor : Reactor
         RunReady();
     }
 
-    /// <summary>Runs this reactor on the calling thread until <paramref name="stopped"/>.</summary>
-    internal void RunUntil(Func<bool> stopped, Action sleep)
+    /// <summary>Runs this reactor on the calling thread until <paramref name="isStopped"/>.</summary>
+    internal void RunUntil(Func<bool> isStopped, Action sleep)
     {
         using var scope = Enter();
-        while (!stopped())
+        while (!isStopped())
         {
             RunOrderedTurn();
-            if (!IsRunnable && !stopped())
+            if (!IsRunnable && !isStopped())
                 sleep();
         }
     }
@@ -125,12 +125,12 @@ public sealed class MemoryReactor : Reactor
 
     internal void AbortAll()
     {
-        foreach (var connection in _open.ToArray())
+        foreach (var connection in _connections.ToArray())
             connection.Abort();
     }
 
     internal string Describe() =>
-        $"reactor {Index}: {(HasPosted ? "posted work, " : "")}{(HasReady ? "waiters, " : "")}{_work.Count + _incoming.Count} of {ConnectionCount} connection(s) with work";
+        $"reactor {Index}: {(HasPosted ? "posted work, " : "")}{(HasReady ? "waiters, " : "")}{_runnable.Count + _scheduled.Count} of {ConnectionCount} connection(s) with work";
 
     private protected override void Wake() => _loop.Wake();
 
@@ -142,9 +142,9 @@ public sealed class MemoryReactor : Reactor
         RunTimers();
         RunPosted();
         DrainIncoming();
-        for (var i = 0; i < _work.Count; i++)
-            Dispatch(_work[i].Item);
-        _work.Clear();
+        for (var i = 0; i < _runnable.Count; i++)
+            Dispatch(_runnable[i].Item);
+        _runnable.Clear();
         SendAll();
     }
 
@@ -161,7 +161,7 @@ public sealed class MemoryReactor : Reactor
     {
         RunReady();
         DrainIncoming();
-        switch (Choices.Pick(2 + Math.Min(_work.Count, 4)))
+        switch (Choices.Pick(2 + Math.Min(_runnable.Count, 4)))
         {
             case 0:
                 RunTimers();
@@ -170,43 +170,44 @@ public sealed class MemoryReactor : Reactor
                 RunPosted(1 + Choices.Pick(2));
                 break;
             default:
-                var index = Choices.Pick(_work.Count);
-                var end = _work[index].Item;
-                _work.RemoveAt(index);
-                Dispatch(end);
+                var index = Choices.Pick(_runnable.Count);
+                var connection = _runnable[index].Item;
+                _runnable.RemoveAt(index);
+                Dispatch(connection);
                 break;
         }
     }
 
     private void DrainIncoming()
     {
-        for (var n = _incoming.Count; n > 0 && _incoming.TryDequeue(out var end); n--)
-            _work.Add(new(end));
+        for (var n = _scheduled.Count; n > 0 && _scheduled.TryDequeue(out var connection); n--)
+            _runnable.Add(new(connection));
     }
 
-    private void Dispatch(IMemoryConnection end)
+    private void Dispatch(IMemoryConnection connection)
     {
-        var home = end.HomeReactor;
+        var home = connection.HomeReactor;
         if (home == this)
-            end.Process(Choices);
+            connection.Process(Choices);
         else
-            home?.ScheduleWork(end); // Null if it has moved. In between, it is called on arrival.
+            home?.ScheduleWork(connection); // Null while it migrates; it is scheduled on arrival.
     }
 
     private void SendAll()
     {
-        for (var i = 0; i < _sends.Count; i++)
+        for (var i = 0; i < _queuedSends.Count; i++)
         {
-            var index = i + Choices.Pick(_sends.Count - i);
-            (_sends[i], _sends[index]) = (_sends[index], _sends[i]);
-            _sends[i].Item.SendQueued();
+            var index = i + Choices.Pick(_queuedSends.Count - i);
+            (_queuedSends[i], _queuedSends[index]) = (_queuedSends[index], _queuedSends[i]);
+            _queuedSends[i].Item.SendQueuedOutput();
         }
 
-        _sends.Clear();
+        _queuedSends.Clear();
     }
 
     /// <summary>
-    /// Spares a list the type check at each store. Its cost differs between builds and would blur instruction counts.
+    /// Avoids the array covariance check on each store, whose cost differs between builds and would distort instruction
+    /// counts.
     /// </summary>
     private readonly record struct Slot<T>(T Item);
 }

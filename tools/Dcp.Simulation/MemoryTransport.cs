@@ -15,12 +15,12 @@ public sealed class MemoryTransport : Transport
 {
     private readonly MemorySettings _settings;
     private readonly MemoryReactor[] _reactors;
-    private readonly MemoryReactor[] _all;
+    private readonly MemoryReactor[] _allReactors;
     private readonly MemoryListenerTable _listeners = new();
     private readonly MemoryClock? _clock;
     private readonly ConcurrentDictionary<EndPoint, Func<ScriptedPeer>> _scripts = new();
-    private int _connections;
-    private bool _running;
+    private int _lastConnectionId;
+    private bool _isRunning;
 
     public MemoryTransport(MemorySettings? settings = null)
     {
@@ -29,7 +29,7 @@ public sealed class MemoryTransport : Transport
         Choices = new MemoryChoices(_settings.Seed, _settings.SplitSeed);
         _reactors = [.. Enumerable.Range(0, _settings.Reactors).Select(CreateReactor)];
         TestReactor = CreateReactor(_settings.Reactors);
-        _all = [.. _reactors, TestReactor];
+        _allReactors = [.. _reactors, TestReactor];
     }
 
     public override string Name => "memory";
@@ -58,20 +58,20 @@ public sealed class MemoryTransport : Transport
     /// <summary>
     /// Runs until all remaining work is waiting for a timer. Call it from outside the reactors.
     /// </summary>
-    /// <exception cref="InvalidOperationException">There was still work to do after <paramref name="limit"/>
+    /// <exception cref="InvalidOperationException">There was still work to do after <paramref name="maxTurns"/>
     /// turns.</exception>
-    public void Run(int limit = 1_000_000)
+    public void Run(int maxTurns = 1_000_000)
     {
-        if (_running || _reactors[0].Loop.IsStarted)
+        if (_isRunning || _reactors[0].Loop.IsStarted)
             throw new InvalidOperationException("The transport is running already.");
-        _running = true;
+        _isRunning = true;
         try
         {
             var next = 0;
             for (var turns = 0; ; turns++)
             {
-                if (turns == limit)
-                    throw new InvalidOperationException(DescribeBusyReactors(limit));
+                if (turns == maxTurns)
+                    throw new InvalidOperationException(DescribeBusyReactors(maxTurns));
                 if (_clock is not null && _clock.FireDue())
                     continue;
                 if (ChooseRunnable(ref next) is not { } reactor)
@@ -82,7 +82,7 @@ public sealed class MemoryTransport : Transport
         }
         finally
         {
-            _running = false;
+            _isRunning = false;
         }
     }
 
@@ -94,7 +94,7 @@ public sealed class MemoryTransport : Transport
         var end = _clock.GetTimestamp() + time.Ticks;
         for (Run(); ; Run())
         {
-            var next = Math.Min(_clock.NextDue, _all.Min(reactor => reactor.NextDue));
+            var next = Math.Min(_clock.NextDue, _allReactors.Min(reactor => reactor.NextDue));
             _clock.MoveTo(Math.Min(next, end));
             if (next <= end)
                 continue;
@@ -113,7 +113,7 @@ public sealed class MemoryTransport : Transport
     {
         if (_clock is not null || _settings.Seed is not null)
             throw new InvalidOperationException("Threads need a real clock, and no seed.");
-        foreach (var reactor in _all)
+        foreach (var reactor in _allReactors)
             reactor.Loop.Start();
     }
 
@@ -121,12 +121,12 @@ public sealed class MemoryTransport : Transport
     {
         if (_reactors[0].Loop.IsStarted)
         {
-            foreach (var reactor in _all)
+            foreach (var reactor in _allReactors)
                 await reactor.Loop.StopAsync().ConfigureAwait(false);
             return;
         }
 
-        foreach (var reactor in _all)
+        foreach (var reactor in _allReactors)
             reactor.RunInContext(reactor.AbortAll);
         Run();
     }
@@ -135,7 +135,7 @@ public sealed class MemoryTransport : Transport
     public void Blackhole(EndPoint endPoint) => _listeners.Blackhole(endPoint);
 
     /// <summary>Serves each connection to the address with a new script. Any thread.</summary>
-    public void ServeScripted(EndPoint endPoint, Func<ScriptedPeer> script) => _scripts[endPoint] = script;
+    public void ServeScripted(EndPoint endPoint, Func<ScriptedPeer> createPeer) => _scripts[endPoint] = createPeer;
 
     /// <summary>Connects a script to a listener. Any thread.</summary>
     /// <exception cref="SocketException">There is no listener.</exception>
@@ -198,7 +198,7 @@ public sealed class MemoryTransport : Transport
 
         var local = from ?? _listeners.AllocateClientAddress(endPoint);
         var credentials = endPoint is UnixDomainSocketEndPoint ? Credentials : null;
-        var id = Interlocked.Add(ref _connections, 2);
+        var id = Interlocked.Add(ref _lastConnectionId, 2);
         MemoryPipe outbound = new(_settings.PipeCapacity);
         MemoryPipe inbound = new(_settings.PipeCapacity);
         MemoryConnection client = new(reactor, id, inbound, outbound, new MemoryAddress(local, endPoint, null, null));
@@ -231,23 +231,23 @@ public sealed class MemoryTransport : Transport
 
     private MemoryReactor? ChooseRunnable(ref int next)
     {
-        var start = Choices.IsShuffled ? Choices.Pick(_all.Length) : next;
-        for (var i = 0; i < _all.Length; i++)
+        var start = Choices.IsShuffled ? Choices.Pick(_allReactors.Length) : next;
+        for (var i = 0; i < _allReactors.Length; i++)
         {
-            var index = (start + i) % _all.Length;
-            if (!_all[index].IsRunnable)
+            var index = (start + i) % _allReactors.Length;
+            if (!_allReactors[index].IsRunnable)
                 continue;
             next = index + 1;
-            return _all[index];
+            return _allReactors[index];
         }
 
         return null;
     }
 
-    private string DescribeBusyReactors(int limit)
+    private string DescribeBusyReactors(int maxTurns)
     {
-        var busy = _all.Where(reactor => reactor.IsRunnable).Select(reactor => reactor.Describe());
+        var busy = _allReactors.Where(reactor => reactor.IsRunnable).Select(reactor => reactor.Describe());
         var seed = _settings.Seed is { } value ? $" (seed {value})" : "";
-        return $"The memory transport did not come to rest within {limit} turns{seed}: {string.Join("; ", busy)}.";
+        return $"The memory transport did not come to rest within {maxTurns} turns{seed}: {string.Join("; ", busy)}.";
     }
 }

@@ -11,13 +11,13 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
         IMemoryConnection
 {
     private byte[] _response = new byte[256];
-    private int _length;
+    private int _responseLength;
     private volatile MemoryReactor? _homeReactor;
-    private Block? _sending;
-    private bool _queued;
-    private bool _receiving;
-    private bool _stopping;
-    private bool _released;
+    private Block? _sendBlock;
+    private bool _isScheduled;
+    private bool _isReceiving;
+    private bool _isStopRequested;
+    private bool _isReleased;
 
     private protected override EndPoint? PeerEndPoint => address.Remote;
 
@@ -27,14 +27,14 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
 
     public void Process(MemoryChoices choices)
     {
-        _queued = false;
+        _isScheduled = false;
         Send();
-        if (_stopping)
+        if (_isStopRequested)
         {
-            _receiving = _stopping = false;
+            _isReceiving = _isStopRequested = false;
             OnReceiveStopped();
         }
-        else if (_receiving && _length > 0)
+        else if (_isReceiving && _responseLength > 0)
         {
             Deliver();
         }
@@ -43,26 +43,26 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
     /// <summary>Registers with its first reactor. Runs on that reactor.</summary>
     internal void Register()
     {
-        Add(script.InitialBytes.Span);
+        AppendResponse(script.InitialBytes.Span);
         Attach();
     }
 
     private protected override void StartReceive()
     {
-        _receiving = true;
-        if (_length > 0)
+        _isReceiving = true;
+        if (_responseLength > 0)
             Notify();
     }
 
     private protected override void StopReceive()
     {
-        _stopping = true;
+        _isStopRequested = true;
         Notify();
     }
 
     private protected override void StartSend(Block block)
     {
-        _sending = block;
+        _sendBlock = block;
         Notify();
     }
 
@@ -73,10 +73,10 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
 
     private protected override void Release()
     {
-        _released = true;
-        _receiving = _stopping = false;
+        _isReleased = true;
+        _isReceiving = _isStopRequested = false;
         ((MemoryReactor)Reactor).Remove(this);
-        if (_sending is not null)
+        if (_sendBlock is not null)
             Notify();
     }
 
@@ -84,7 +84,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
     {
         ((MemoryReactor)Reactor).Remove(this);
         _homeReactor = null;
-        _queued = false;
+        _isScheduled = false;
     }
 
     private protected override void Attach()
@@ -96,35 +96,35 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
 
     private void Notify()
     {
-        if (_queued)
+        if (_isScheduled)
             return;
-        _queued = true;
+        _isScheduled = true;
         ((MemoryReactor)Reactor).ScheduleWork(this);
     }
 
     private void Send()
     {
-        if (_sending is not { } block)
+        if (_sendBlock is not { } block)
             return;
-        _sending = null;
-        if (!_released)
-            Add(script.Respond(block.WrittenSpan).Span);
-        OnSent(_released ? 0 : block.Length);
+        _sendBlock = null;
+        if (!_isReleased)
+            AppendResponse(script.Respond(block.WrittenSpan).Span);
+        OnSent(_isReleased ? 0 : block.Length);
     }
 
     private unsafe void Deliver()
     {
-        var length = _length;
-        _length = 0;
+        var length = _responseLength;
+        _responseLength = 0;
         fixed (byte* data = _response)
             OnReceived(data, length);
     }
 
-    private void Add(ReadOnlySpan<byte> bytes)
+    private void AppendResponse(ReadOnlySpan<byte> bytes)
     {
-        if (_response.Length - _length < bytes.Length)
-            Array.Resize(ref _response, Math.Max(_response.Length * 2, _length + bytes.Length));
-        bytes.CopyTo(_response.AsSpan(_length));
-        _length += bytes.Length;
+        if (_response.Length - _responseLength < bytes.Length)
+            Array.Resize(ref _response, Math.Max(_response.Length * 2, _responseLength + bytes.Length));
+        bytes.CopyTo(_response.AsSpan(_responseLength));
+        _responseLength += bytes.Length;
     }
 }

@@ -59,12 +59,12 @@ internal sealed class WorkloadSetup(TimeProvider time)
     {
         var workload = WorkloadRegistry.Find(workloadName);
         var checkedArguments = WorkloadArguments.Validate(workload.InitArguments, arguments);
-        var target = PostgresUri.Parse(uri);
-        if (target.Ignored.Count > 0)
-            progress.Report($"ignored URI parameters: {string.Join(", ", target.Ignored)}");
+        var targetUri = PostgresUri.Parse(uri);
+        if (targetUri.IgnoredParameters.Count > 0)
+            progress.Report($"ignored URI parameters: {string.Join(", ", targetUri.IgnoredParameters)}");
         var startedAt = time.GetTimestamp();
         await ConnectionFactory.WithConnectionAsync(
-            target,
+            targetUri,
             ApplicationName,
             null,
             (connection, server) =>

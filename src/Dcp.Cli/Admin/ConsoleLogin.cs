@@ -5,7 +5,7 @@ using Dcp.Terminal;
 
 namespace Dcp.Cli.Admin;
 
-/// <summary>Connects to a console for a verb.</summary>
+/// <summary>Connects a CLI command to an admin console.</summary>
 internal static class ConsoleLogin
 {
     private const string PasswordHint = "set PGPASSWORD, or add it to ~/.pgpass";
@@ -18,11 +18,11 @@ internal static class ConsoleLogin
         CancellationToken cancellation
     )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(s_connectTimeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeoutSource.CancelAfter(s_connectTimeout);
         try
         {
-            return await SimpleQueryClient.ConnectAsync(settings, limit.Token);
+            return await SimpleQueryClient.ConnectAsync(settings, timeoutSource.Token);
         }
         catch (LoginRefusedException e) when (settings.Password is null)
         {
@@ -64,7 +64,7 @@ internal static class ConsoleLogin
     /// system user matters.
     /// </summary>
     private static string GetHint(SimpleQuerySettings settings) =>
-        settings.PasswordSource is { } path ? $" (the password is from \"{path}\")"
+        settings.PasswordFilePath is { } path ? $" (the password is from \"{path}\")"
         : settings.Password is not null ? ""
         : settings.EndPoint is UnixDomainSocketEndPoint && settings.User == DcpConfig.ConsoleDatabase
             ? ". Run this command as root or as dcp's user, or pass a user from admin_users or stats_users "

@@ -50,7 +50,7 @@ internal sealed class ConsoleOptions(string applicationName)
             return (WithPassword(FromConfig(ConfigSource.Find(file, variables)!, user), warnings), words);
         var hasConnInfo =
             words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
-        // A container has one dcp, whose configuration this process finds in the same way.
+        // A container runs one dcp, so look for the configuration where 'dcp serve' does.
         if (!hasConnInfo && variables.IsInContainer)
             return (WithPassword(FromConfig(ConfigSource.Find(null, variables)!, user), warnings), words);
         if (!hasConnInfo)
@@ -71,7 +71,7 @@ internal sealed class ConsoleOptions(string applicationName)
     /// a container whose files are read-only.
     /// </summary>
     /// <exception cref="InvalidDataException">The configuration has errors.</exception>
-    internal static SimpleQuerySettings GetAddress(ConfigSource source, string applicationName)
+    internal static SimpleQuerySettings GetConnectionSettings(ConfigSource source, string applicationName)
     {
         var pooler = Load(source);
         if (
@@ -87,7 +87,7 @@ internal sealed class ConsoleOptions(string applicationName)
         if (text.Contains("://", StringComparison.Ordinal))
         {
             var uri = PostgresUri.ParseConsole(text);
-            ignored = uri.Ignored;
+            ignored = uri.IgnoredParameters;
             return uri.Settings;
         }
 
@@ -97,7 +97,7 @@ internal sealed class ConsoleOptions(string applicationName)
         var settings = PostgresUri.ConsoleSettings();
         foreach (var (name, value) in pairs)
             settings.Set(name, value);
-        ignored = settings.Ignored;
+        ignored = settings.IgnoredParameters;
         return settings.Build(Environment.GetEnvironmentVariable);
     }
 
@@ -135,24 +135,24 @@ internal sealed class ConsoleOptions(string applicationName)
     /// </summary>
     private static string FindSocketDirectory(PoolerSettings pooler, string file)
     {
-        var configured = pooler.UnixSocketDir;
-        if (configured[0] is '/' or '@')
-            return configured;
-        var inWorkingDirectory = Path.GetFullPath(configured);
-        var nextToConfig = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(file))!, configured);
-        return !Path.Exists(HasSocket(inWorkingDirectory)) && Path.Exists(HasSocket(nextToConfig))
+        var configuredDirectory = pooler.UnixSocketDir;
+        if (configuredDirectory[0] is '/' or '@')
+            return configuredDirectory;
+        var inWorkingDirectory = Path.GetFullPath(configuredDirectory);
+        var nextToConfig = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(file))!, configuredDirectory);
+        return !Path.Exists(GetSocketPath(inWorkingDirectory)) && Path.Exists(GetSocketPath(nextToConfig))
             ? nextToConfig
             : inWorkingDirectory;
 
-        string HasSocket(string directory) =>
+        string GetSocketPath(string directory) =>
             Path.Combine(
                 directory,
                 string.Create(System.Globalization.CultureInfo.InvariantCulture, $".s.PGSQL.{pooler.ListenPort}")
             );
     }
 
-    private static string ChooseLocalAddress(IReadOnlyList<string> listen) =>
-        listen switch
+    private static string ChooseLocalAddress(IReadOnlyList<string> listenAddresses) =>
+        listenAddresses switch
         {
             [] => throw new BadInputException(
                 "cannot reach the console: the configuration sets neither unix_socket_dir nor listen_addr"
@@ -177,7 +177,7 @@ internal sealed class ConsoleOptions(string applicationName)
         );
         return ClientSettings.From(settings, applicationName) with
         {
-            PasswordSource = settings.Password is null ? null : path,
+            PasswordFilePath = settings.Password is null ? null : path,
         };
     }
 }

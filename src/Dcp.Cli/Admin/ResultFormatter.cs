@@ -7,7 +7,7 @@ using Dcp.Wire;
 
 namespace Dcp.Cli.Admin;
 
-/// <summary>Writes an answer of the console as a readable table, as CSV (RFC 4180), or as JSON.</summary>
+/// <summary>Formats a console result as a readable table, as CSV (RFC 4180), or as JSON.</summary>
 internal static class ResultFormatter
 {
     /// <summary>Columns of numbers are aligned right. A command without rows is shown by its tag.</summary>

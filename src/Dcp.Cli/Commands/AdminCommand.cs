@@ -8,7 +8,7 @@ namespace Dcp.Cli.Commands;
 
 /// <summary>
 /// <c>dcp admin CONNINFO|--config FILE COMMAND...</c>: sends a command to the console of a running dcp (or PgBouncer),
-/// and prints the answer. Exit code 0: success; 1: the console reports an error; 2: invalid command line; 3: the
+/// and prints the result. Exit code 0: success; 1: the console reports an error; 2: invalid command line; 3: the
 /// console cannot be reached, or refuses the login.
 /// </summary>
 internal static class AdminCommand
@@ -18,7 +18,7 @@ internal static class AdminCommand
 
     internal static Command Create()
     {
-        ConsoleOptions console = new("dcp admin")
+        ConsoleOptions consoleOptions = new("dcp admin")
         {
             Words = new("CONNINFO COMMAND")
             {
@@ -35,9 +35,9 @@ internal static class AdminCommand
             "Run a console command. The password comes from CONNINFO, PGPASSWORD, or PGPASSFILE (~/.pgpass)."
         )
         {
-            console.Words,
-            console.Config,
-            console.User,
+            consoleOptions.Words,
+            consoleOptions.Config,
+            consoleOptions.User,
             csv,
             json,
         };
@@ -49,7 +49,7 @@ internal static class AdminCommand
         return command.WithAction(
             (parsed, interruption) =>
                 RunAsync(
-                    console.Read(parsed),
+                    consoleOptions.Read(parsed),
                     parsed.GetValue(csv) ? ResultFormatter.FormatCsv
                         : parsed.GetValue(json) ? ResultFormatter.FormatJson
                         : ResultFormatter.FormatTable,
@@ -62,16 +62,16 @@ internal static class AdminCommand
     }
 
     private static async Task<int> RunAsync(
-        (SimpleQuerySettings Console, string[] Words) call,
+        (SimpleQuerySettings Console, string[] Words) invocation,
         Func<SimpleQueryResult, string> format,
         InvocationConfiguration streams,
         Interruption interruption
     )
     {
-        if (call.Words.Length == 0)
+        if (invocation.Words.Length == 0)
             throw new BadInputException("no command specified; SHOW HELP lists the commands");
-        var text = ConsoleCommandBuilder.Join(call.Words);
-        using var client = await ConsoleLogin.ConnectAsync(call.Console, interruption.Token);
+        var text = ConsoleCommandBuilder.Join(invocation.Words);
+        using var client = await ConsoleLogin.ConnectAsync(invocation.Console, interruption.Token);
         try
         {
             var result = await QueryAsync(client, text, interruption);
@@ -89,7 +89,7 @@ internal static class AdminCommand
         catch (IOException e)
         {
             throw new ExternalFailureException(
-                $"lost the connection to the console at {call.Console.DisplayName} before it responded: {e.Message}",
+                $"lost the connection to the console at {invocation.Console.DisplayName} before it responded: {e.Message}",
                 e
             );
         }
@@ -101,7 +101,7 @@ internal static class AdminCommand
 
     /// <summary>
     /// Passes an interruption on, as psql does, so that the console undoes a PAUSE. A cancel request that arrives
-    /// before the command has no effect, so it is repeated until there is an answer.
+    /// before the command has no effect, so it is repeated until the command ends.
     /// </summary>
     private static async Task<SimpleQueryResult> QueryAsync(
         SimpleQueryClient client,
@@ -110,15 +110,15 @@ internal static class AdminCommand
     )
     {
         using CancellationTokenSource abort = new();
-        var result = client.QueryAsync(text, abort.Token);
+        var queryTask = client.QueryAsync(text, abort.Token);
         try
         {
-            return await result.WaitAsync(interruption.Token);
+            return await queryTask.WaitAsync(interruption.Token);
         }
         catch (OperationCanceledException) when (interruption.IsInterrupted)
         {
             abort.CancelAfter(s_cancelTimeout);
-            while (!result.IsCompleted)
+            while (!queryTask.IsCompleted)
             {
                 try
                 {
@@ -126,17 +126,17 @@ internal static class AdminCommand
                 }
                 catch (Exception e) when (e is IOException or SocketException)
                 {
-                    // The answer tells whether the console is gone, or only takes no new connection.
+                    // The query's result will show whether the console is gone or only refuses new connections.
                 }
 
-                await Task.WhenAny(result, Task.Delay(s_cancelRetryInterval, abort.Token));
+                await Task.WhenAny(queryTask, Task.Delay(s_cancelRetryInterval, abort.Token));
             }
 
-            return await result;
+            return await queryTask;
         }
     }
 
-    /// <summary>SHUTDOWN without an argument has no answer except the end of the connection.</summary>
+    /// <summary>SHUTDOWN without an argument closes the connection instead of responding.</summary>
     private static bool IsImmediateShutdown(string text) =>
         text.Trim(' ', '\t', ';').Equals("SHUTDOWN", StringComparison.OrdinalIgnoreCase);
 }

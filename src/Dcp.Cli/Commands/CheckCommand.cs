@@ -54,9 +54,9 @@ internal static class CheckCommand
                 var showsSources = parsed.GetValue(sources) || source.Variables is not null;
                 var settings = config is not null && showsSources ? GetSettings(config) : null;
                 var ok = Count(problems, ProblemSeverity.Error) == 0;
-                var console = parsed.InvocationConfiguration;
+                var streams = parsed.InvocationConfiguration;
                 if (parsed.GetValue(json))
-                    console.Output.WriteLine(
+                    streams.Output.WriteLine(
                         JsonSerializer.Serialize(
                             new CheckReport(
                                 path,
@@ -70,7 +70,7 @@ internal static class CheckCommand
                         )
                     );
                 else
-                    WriteLines(console.Output, console.Error, path, problems, settings ?? []);
+                    WriteLines(streams.Output, streams.Error, path, problems, settings ?? []);
                 return ok ? 0 : 1;
             }
         );
@@ -128,9 +128,12 @@ internal static class CheckCommand
 
     private static async Task<IEnumerable<ConfigProblem>> CheckDatabasesAsync(DcpConfig config)
     {
-        var logins = await LoginCheck.CheckAsync(config);
-        var failed = logins.Where(p => p.Severity == ProblemSeverity.Error).Select(p => (p.File, p.Line)).ToHashSet();
-        ConfigProblem[] others =
+        var loginProblems = await LoginCheck.CheckAsync(config);
+        var failedEntries = loginProblems
+            .Where(p => p.Severity == ProblemSeverity.Error)
+            .Select(p => (p.File, p.Line))
+            .ToHashSet();
+        ConfigProblem[] otherProblems =
         [
             .. await ConnectionLimitCheck.CheckAsync(config, queriesDatabases: true),
             .. await ScramSecretCheck.CheckAsync(config),
@@ -138,12 +141,14 @@ internal static class CheckCommand
         ];
 
         // The notes of an entry that has failed only repeat its error.
-        return logins.Concat(
-            others.Where(p => p.Severity != ProblemSeverity.Note || !failed.Contains((p.File, p.Line)))
+        return loginProblems.Concat(
+            otherProblems.Where(p => p.Severity != ProblemSeverity.Note || !failedEntries.Contains((p.File, p.Line)))
         );
     }
 
-    /// <summary>Checks [cluster], which dcp itself hardly needs, but the hosts' cluster does.</summary>
+    /// <summary>
+    /// Checks [cluster]. Its problems are only warnings, because they affect 'dcp cluster', not the pooler.
+    /// </summary>
     private static IEnumerable<ConfigProblem> CheckCluster(DcpConfig config) =>
         config.ClusterEntries.Count == 0
             ? []

@@ -5,8 +5,8 @@ using System.CommandLine.Invocation;
 namespace Dcp.Cli.Commands;
 
 /// <summary>
-/// <c>dcp --help</c>: lists the commands by purpose, each in a few words. The library prints the help of a single
-/// command.
+/// <c>dcp --help</c>: lists the commands by purpose, each in a few words. System.CommandLine prints the help for
+/// individual commands.
 /// </summary>
 internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCommandLineAction
 {
@@ -61,9 +61,9 @@ internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCo
     {
         var text = command.Description ?? "";
         var end = text.IndexOfAny([':', ';']);
-        var sentence = text.IndexOf(". ", StringComparison.Ordinal);
-        if (sentence >= 0 && (end < 0 || sentence < end))
-            end = sentence;
+        var sentenceEnd = text.IndexOf(". ", StringComparison.Ordinal);
+        if (sentenceEnd >= 0 && (end < 0 || sentenceEnd < end))
+            end = sentenceEnd;
         var summary = (end < 0 ? text : text[..end]).TrimEnd('.');
         return
             summary.Length <= MaxTextLength

@@ -7,15 +7,15 @@ using Dcp.Server.Config.Ini;
 namespace Dcp.Cli.Commands;
 
 /// <summary>
-/// The command line if the program is called <c>pg_isready</c>, as it is in the image: the health checks of PgBouncer's
-/// images call that. Options, output and exit codes are those of PostgreSQL's program.
+/// The command line if the program is called <c>pg_isready</c>, as it is in the container image, because health checks
+/// written for PgBouncer's images call it. Options, output and exit codes are those of PostgreSQL's program.
 /// </summary>
 internal sealed class IsReadyCommand(EnvironmentVariables variables)
 {
     internal const string Name = "pg_isready";
 
     /// <summary>The exit code for invalid parameters.</summary>
-    private const int NoAttempt = 3;
+    private const int NoAttemptExitCode = 3;
 
     private readonly Option<string?> _host = new("--host", "-h") { Description = "Host or socket directory." };
     private readonly Option<string?> _port = new("--port", "-p") { Description = "Port." };
@@ -33,23 +33,29 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
 
     internal async Task<int> RunAsync(string[] words, TextWriter output, TextWriter errors)
     {
-        // Not a root command, whose -h asks for help.
+        // Not a RootCommand, which would take -h for help.
         Command command = new(Name) { _host, _port, _user, _database, _quiet, _timeout };
         var parsed = command.Parse(words);
-        var keys = parsed.Errors.Count == 0 ? GetParameters(parsed) : null;
-        if (keys is null || !ushort.TryParse(keys["port"], out var port) || port == 0)
+        var parameters = parsed.Errors.Count == 0 ? GetParameters(parsed) : null;
+        if (parameters is null || !ushort.TryParse(parameters["port"], out var port) || port == 0)
         {
             await errors.WriteLineAsync($"usage: {Name} [-h HOST] [-p PORT] [-U USER] [-d DATABASE] [-t SECONDS] [-q]");
-            return NoAttempt;
+            return NoAttemptExitCode;
         }
 
-        Target target = new(keys["host"], port);
+        Target target = new(parameters["host"], port);
         EndPoint endPoint = target.IsUnix
             ? SimpleQuerySettings.CreateUnixEndPoint(target.SocketPath)
             : new DnsEndPoint(target.Host, port);
         var seconds = parsed.GetValue(_timeout);
         var (result, _) = await Ping.ProbeAsync(
-            new SimpleQuerySettings(endPoint, keys["user"], keys.GetValueOrDefault("dbname", keys["user"]), null, Name),
+            new SimpleQuerySettings(
+                endPoint,
+                parameters["user"],
+                parameters.GetValueOrDefault("dbname", parameters["user"]),
+                null,
+                Name
+            ),
             seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds)
         );
         var text = result switch
@@ -66,21 +72,21 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
     /// <summary>The parameters by libpq's names; null if a connection string is invalid.</summary>
     private Dictionary<string, string>? GetParameters(ParseResult parsed)
     {
-        Dictionary<string, string> keys = new(StringComparer.Ordinal)
+        Dictionary<string, string> parameters = new(StringComparer.Ordinal)
         {
-            ["host"] = Choose(_host, "PGHOST") ?? "localhost",
-            ["port"] = Choose(_port, "PGPORT") ?? "5432",
-            ["user"] = Choose(_user, "PGUSER") ?? "postgres",
+            ["host"] = GetOptionOrVariable(_host, "PGHOST") ?? "localhost",
+            ["port"] = GetOptionOrVariable(_port, "PGPORT") ?? "5432",
+            ["user"] = GetOptionOrVariable(_user, "PGUSER") ?? "postgres",
         };
-        if (Choose(_database, "PGDATABASE") is not { } database)
-            return keys;
+        if (GetOptionOrVariable(_database, "PGDATABASE") is not { } database)
+            return parameters;
         if (ParsePairs(database) is not { } pairs)
             return null;
         foreach (var (key, value) in pairs)
-            keys[key] = value;
-        return keys;
+            parameters[key] = value;
+        return parameters;
 
-        string? Choose(Option<string?> option, string variable) =>
+        string? GetOptionOrVariable(Option<string?> option, string variable) =>
             new[] { parsed.GetValue(option), variables[variable] }.FirstOrDefault(text => !string.IsNullOrEmpty(text));
     }
 

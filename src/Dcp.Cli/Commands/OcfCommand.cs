@@ -9,7 +9,7 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static class OcfCommand
 {
-    private const string Scripts = "scripts";
+    private const string ScriptsVerb = "scripts";
 
     internal static Command Create()
     {
@@ -27,7 +27,7 @@ internal static class OcfCommand
         command.SetAction(
             (parsed, _) =>
             {
-                if (parsed.GetRequiredValue(agent) != Scripts)
+                if (parsed.GetRequiredValue(agent) != ScriptsVerb)
                     return AgentProgram.RunAsync(
                         parsed.GetRequiredValue(agent),
                         parsed.GetRequiredValue(action),

@@ -5,16 +5,16 @@ using Dcp.Server.Hosting;
 namespace Dcp.Cli.Commands;
 
 /// <summary>
-/// The command line if the program is called <c>pgbouncer</c> (as a copy or a link). It is PgBouncer's own, so that
-/// scripts and service files work with either.
+/// The command line if the program is called <c>pgbouncer</c> (as a copy or a link). It has PgBouncer's options, so
+/// that scripts and service files work with both programs.
 /// </summary>
 internal static class PgBouncerCommand
 {
     internal const string Name = "pgbouncer";
 
     /// <summary>
-    /// The arguments are PgBouncer's. dcp's verbs work with every name: dcp starts itself with them, and <c>check</c>
-    /// and <c>top</c> are also useful after PgBouncer was replaced.
+    /// Returns true if the arguments are a PgBouncer command line. dcp's verbs work under any program name: dcp starts
+    /// itself with them, and <c>check</c> and <c>top</c> are also useful after PgBouncer was replaced.
     /// </summary>
     internal static bool Accepts(string[] arguments) => ProgramName.IsPgBouncer && !BeginsWithVerb(arguments);
 
@@ -32,8 +32,8 @@ internal static class PgBouncerCommand
     internal static int MapExitCode(int code) => code == ExitCode.Success ? code : 1;
 
     /// <summary>
-    /// The arguments after the word <c>pgbouncer</c> in a container's command, which the image passes to dcp; null if
-    /// they do not begin with it.
+    /// The arguments after a leading <c>pgbouncer</c> in a container's command; null if it does not begin with that
+    /// word.
     /// </summary>
     internal static string[]? GetArgumentsAfterName(string[] arguments, EnvironmentVariables variables) =>
         variables.IsInContainer && arguments is [var first, .. var rest] && Path.GetFileName(first) == Name
@@ -43,11 +43,11 @@ internal static class PgBouncerCommand
     internal static RootCommand Create(EnvironmentVariables? variables = null)
     {
         Argument<FileInfo> file = new("config.ini") { Description = "Configuration file." };
-        file.Validators.Add(given =>
+        file.Validators.Add(argumentResult =>
         {
             // A word that looks like an option is an unknown one, unless there is a file with this name.
-            if (given.Tokens is [var token] && token.Value.StartsWith('-') && !File.Exists(token.Value))
-                given.AddError($"unrecognized option '{token.Value}'");
+            if (argumentResult.Tokens is [var token] && token.Value.StartsWith('-') && !File.Exists(token.Value))
+                argumentResult.AddError($"unrecognized option '{token.Value}'");
         });
         Option<bool> quiet = new("--quiet", "-q") { Description = "Do not log to stderr." };
         Option<bool> verbose = new("--verbose", "-v") { Description = "Log more detail.", Arity = ArgumentArity.Zero };
@@ -71,7 +71,7 @@ internal static class PgBouncerCommand
                     ConfigSource.Find(parsed.GetRequiredValue(file).FullName, variables ?? EnvironmentVariables.None)!,
                     parsed.GetValue(quiet),
                     parsed.GetValue(verbose),
-                    takeOver: parsed.GetValue(reboot),
+                    shouldTakeOver: parsed.GetValue(reboot),
                     daemon: parsed.GetValue(daemon),
                     user: parsed.GetValue(user)
                 )

@@ -25,16 +25,16 @@ internal static class ReadyCommand
         return command.WithAction(
             async (parsed, _) =>
             {
-                var settings = ConsoleOptions.GetAddress(source.Read(parsed), HealthProbe.ApplicationName);
+                var settings = ConsoleOptions.GetConnectionSettings(source.Read(parsed), HealthProbe.ApplicationName);
                 var (result, reason) = await Ping.ProbeAsync(settings, s_timeout);
-                var console = parsed.InvocationConfiguration;
+                var streams = parsed.InvocationConfiguration;
                 if (result != Ping.Status.Accepting)
                     return await Verb.ReportErrorAsync(
-                        console.Error,
+                        streams.Error,
                         $"{settings.DisplayName}: {reason}",
                         ExitCode.BadInput
                     );
-                await console.Output.WriteLineAsync("ready");
+                await streams.Output.WriteLineAsync("ready");
                 return ExitCode.Success;
             }
         );

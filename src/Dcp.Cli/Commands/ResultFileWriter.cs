@@ -3,8 +3,7 @@ using Dcp.Terminal;
 namespace Dcp.Cli.Commands;
 
 /// <summary>
-/// Writes files with results. If one cannot be written, for example because the disk is full, the others still are, and
-/// it is named at the end.
+/// Writes result files. A failure, such as a full disk, is reported at the end and does not stop the other writes.
 /// </summary>
 internal sealed class ResultFileWriter
 {

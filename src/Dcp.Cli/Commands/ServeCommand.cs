@@ -75,7 +75,7 @@ internal static class ServeCommand
         bool quiet,
         bool verbose,
         bool supervised = false,
-        bool takeOver = false,
+        bool shouldTakeOver = false,
         bool daemon = false,
         string? user = null
     )
@@ -92,7 +92,7 @@ internal static class ServeCommand
 
         var settings = config.Pooler;
         if (startsDaemon)
-            return await StartDaemonAsync(settings, source, verbose, takeOver, user);
+            return await StartDaemonAsync(settings, source, verbose, shouldTakeOver, user);
 
         if (Daemon.IsDaemon)
             Daemon.Detach();
@@ -101,7 +101,7 @@ internal static class ServeCommand
         {
             if ((user ?? settings.User) is { Length: > 0 } account)
                 SystemAccount.SwitchTo(account);
-            await using var takeover = takeOver ? await BeginTakeoverAsync(settings) : null;
+            await using var takeover = shouldTakeOver ? await BeginTakeoverAsync(settings) : null;
             takeover?.Listeners.ForEach(listener => InheritedSockets.TakeOver(takeover, listener));
             using var pidFile = PidFile.Write(
                 settings.PidFile,
@@ -126,7 +126,7 @@ internal static class ServeCommand
             signals.Begin();
             if (supervised)
                 _ = pooler.Log.WatchAsync(ExitWithSupervisorAsync(pooler), "supervisor");
-            if (takeOver && takeover is null)
+            if (shouldTakeOver && takeover is null)
                 pooler.Log.Note("no running process to take over from, starting normally");
             pooler.SharesSockets = false;
             takeover?.Begin(pooler.Host, pooler.BeginAccepting, pidFile.Rewrite);
@@ -166,7 +166,7 @@ internal static class ServeCommand
         )
             pooler.Log.Note(
                 $"ignoring {string.Join(", ", names)}: variables override a configuration file only "
-                    + $"with {EnvironmentVariables.Override}=1"
+                    + $"with {EnvironmentVariables.OverrideVariable}=1"
             );
     }
 
@@ -224,7 +224,7 @@ internal static class ServeCommand
         return await Daemon.StartAsync(command);
     }
 
-    /// <summary>Ends dcp with its supervisor, which holds the other end of the standard input while it runs.</summary>
+    /// <summary>Shuts dcp down when its supervisor exits, which closes dcp's standard input.</summary>
     private static async Task ExitWithSupervisorAsync(Pooler pooler)
     {
         try

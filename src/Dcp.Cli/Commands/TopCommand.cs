@@ -13,7 +13,7 @@ internal static class TopCommand
 {
     internal static Command Create()
     {
-        ConsoleOptions console = new("dcp top");
+        ConsoleOptions consoleOptions = new("dcp top");
         Option<double> interval = new("--interval", "-i")
         {
             Description = "Refresh interval in seconds.",
@@ -30,9 +30,9 @@ internal static class TopCommand
             "Monitor a running dcp. The password comes from CONNINFO, PGPASSWORD, or PGPASSFILE (~/.pgpass)."
         )
         {
-            console.Words,
-            console.Config,
-            console.User,
+            consoleOptions.Words,
+            consoleOptions.Config,
+            consoleOptions.User,
             interval,
             once,
         };
@@ -40,7 +40,7 @@ internal static class TopCommand
             async (parsed, interruption) =>
             {
                 var output = parsed.InvocationConfiguration.Output;
-                var (settings, rest) = console.Read(parsed);
+                var (settings, rest) = consoleOptions.Read(parsed);
                 if (rest.Length > 0)
                     throw new BadInputException($"unexpected argument '{rest[0]}'");
                 var isOnce = parsed.GetValue(once);

@@ -22,8 +22,8 @@ internal static partial class UrlArguments
         string[] rest = [.. words.Where(word => !IsUrl(word))];
 
         // .NET keeps a copy of the environment, which the C library does not see.
-        Environment.SetEnvironmentVariable(EnvironmentVariables.CommandLine, urls);
-        if (SetVariable(EnvironmentVariables.CommandLine, urls, overwrite: 1) == 0)
+        Environment.SetEnvironmentVariable(EnvironmentVariables.CommandLineVariable, urls);
+        if (SetVariable(EnvironmentVariables.CommandLineVariable, urls, overwrite: 1) == 0)
             _ = Execute(SelfCommand.ArgumentsAsInvoked[0], [.. SelfCommand.ArgumentsAsInvoked, .. rest, null]);
         return rest;
     }

@@ -7,17 +7,18 @@ using Dcp.Server.Hosting;
 namespace Dcp.Cli.Commands;
 
 /// <summary>
-/// Reports the errors of a command line, one per line, and where to find help. The help itself would hide them.
+/// Reports the errors of a command line, one per line, and where to find help. Printing the full help would bury the
+/// errors.
 /// </summary>
 internal static partial class UsageErrors
 {
-    private const string NoCommand = "Required command was not provided.";
+    private const string NoCommandMessage = "Required command was not provided.";
 
     /// <summary>
-    /// The command line asks for nothing yet (<c>dcp</c>, <c>dcp workload</c>), so the answer is the help.
+    /// Returns true if the command line only lacks a subcommand (<c>dcp</c>, <c>dcp workload</c>).
     /// </summary>
     internal static bool ShouldShowHelp(ParseResult parsed) =>
-        parsed.UnmatchedTokens.Count == 0 && parsed.Errors.All(error => error.Message == NoCommand);
+        parsed.UnmatchedTokens.Count == 0 && parsed.Errors.All(error => error.Message == NoCommandMessage);
 
     /// <summary>
     /// A word in the place of a file that looks like an option; null if there is none. A file with such a name has to

@@ -8,12 +8,13 @@ using Dcp.Terminal;
 
 namespace Dcp.Cli.Commands;
 
-/// <summary>The common part of all verbs: an interruption, and one line on stderr and an exit code for an expected
-/// error.</summary>
+/// <summary>
+/// Wraps the action of every verb: handles signals, and turns an expected error into a line on stderr and an exit code.
+/// </summary>
 internal static class Verb
 {
-    /// <param name="badInputCode">The exit code if the words of the command line are of the wrong kind.</param>
-    /// <param name="interruptedMessage">Said after an interruption; null for nothing.</param>
+    /// <param name="badInputCode">The exit code for a <see cref="BadInputException"/>.</param>
+    /// <param name="interruptedMessage">Printed after an interruption; null to print nothing.</param>
     internal static Command WithAction(
         this Command command,
         Func<ParseResult, Interruption, Task<int>> action,
@@ -52,7 +53,7 @@ internal static class Verb
         return code;
     }
 
-    /// <summary>Null for an error of this program.</summary>
+    /// <summary>Returns the exit code for an expected error; null for a bug.</summary>
     private static int? GetExitCode(Exception error, int badInputCode) =>
         error switch
         {

@@ -16,7 +16,7 @@ internal sealed class VersionAction(string text) : SynchronousCommandLineAction
         return ExitCode.Success;
     }
 
-    /// <summary>Replaces the library's option, which only knows the number.</summary>
+    /// <summary>Replaces System.CommandLine's option, which prints only the version number.</summary>
     internal static void AddTo(RootCommand root, string text, params string[] aliases)
     {
         foreach (var option in root.Options.OfType<VersionOption>().ToArray())

@@ -10,17 +10,17 @@ internal static partial class ManualTopics
 {
     private const string Folder = "docs/";
     private const string Extension = ".md";
-    private const string Index = "README";
+    private const string IndexPage = "README";
     private const int MaxBlocks = 12;
 
-    /// <summary>Pages with tables that explain things by their names; their texts come first.</summary>
+    /// <summary>Pages with reference tables, which come first in search results.</summary>
     private static readonly string[] s_referencePages = ["settings", "show", "messages", "monitoring", "limits"];
 
-    /// <summary>Other names of pages: those that they had in a release, and two for the index.</summary>
+    /// <summary>Aliases of pages: their names in earlier releases, and two for the index.</summary>
     private static readonly Dictionary<string, string> s_aliases = new()
     {
-        ["manual"] = Index,
-        ["topics"] = Index,
+        ["manual"] = IndexPage,
+        ["topics"] = IndexPage,
         ["balancing"] = "load-balancing",
         ["cluster-at-night"] = "cluster-runbook",
         ["cluster-faults"] = "failover",
@@ -49,16 +49,16 @@ internal static partial class ManualTopics
         var pages = Pages.Select(page => (Name: page, Blocks: Read(page))).ToList();
         if (
             pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && ToPageName(title.Text) == name).Blocks is
-            { } titled
+            { } titledPage
         )
-            return titled;
-        PageBlock[] rows =
+            return titledPage;
+        PageBlock[] nameMatches =
         [
             .. pages.SelectMany(page => FindBlocks(page.Name, page.Blocks, row => MatchesName(row[0], topic))),
         ];
-        if (rows.Length > 0)
-            return rows;
-        PageBlock[] texts =
+        if (nameMatches.Length > 0)
+            return nameMatches;
+        PageBlock[] textMatches =
         [
             .. pages
                 .SelectMany(page =>
@@ -66,8 +66,8 @@ internal static partial class ManualTopics
                 )
                 .Take(MaxBlocks),
         ];
-        return texts.Length > 0
-            ? texts
+        return textMatches.Length > 0
+            ? textMatches
             : [new PageBlock.Missing($"No manual entry for {topic}. `dcp help manual` lists all pages.")];
     }
 

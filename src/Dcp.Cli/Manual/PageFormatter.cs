@@ -31,7 +31,7 @@ internal sealed partial class PageFormatter(int width, bool isStyled)
                 Wrap($"`{heading.Text.Replace("`", "", StringComparison.Ordinal)}`");
                 break;
             case PageBlock.Paragraph paragraph:
-                Wrap(paragraph.Text, first: paragraph.Mark, indent: paragraph.Mark.Length);
+                Wrap(paragraph.Text, firstLinePrefix: paragraph.Mark, indent: paragraph.Mark.Length);
                 break;
             case PageBlock.Code code:
                 foreach (var line in code.Lines)
@@ -76,15 +76,15 @@ internal sealed partial class PageFormatter(int width, bool isStyled)
         }
     }
 
-    /// <param name="first">Text at the beginning of the first line.</param>
+    /// <param name="firstLinePrefix">Text at the beginning of the first line.</param>
     /// <param name="indent">Indentation of the other lines.</param>
-    private void Wrap(string text, string first = "", int indent = 0)
+    private void Wrap(string text, string firstLinePrefix = "", int indent = 0)
     {
         // Each word of code has its own backticks, so that a line can end anywhere.
         var words = CodePattern()
             .Replace(text, match => match.Value.Replace(" ", "` `", StringComparison.Ordinal))
             .Split(' ');
-        StringBuilder line = new(first);
+        StringBuilder line = new(firstLinePrefix);
         var hasWords = false;
         foreach (var word in words)
         {

@@ -5,11 +5,11 @@ namespace Dcp.Cli.Top;
 /// <summary>Formats numbers with few characters.</summary>
 internal static class TopNumbers
 {
-    internal static string Count(double number) =>
-        number < 1e5 ? number.ToString("#,0", CultureInfo.InvariantCulture) : Bytes(number);
+    internal static string FormatCount(double number) =>
+        number < 1e5 ? number.ToString("#,0", CultureInfo.InvariantCulture) : FormatBytes(number);
 
-    /// <summary>Bytes a second, or bytes.</summary>
-    internal static string Bytes(double number) =>
+    /// <summary>Formats a number of bytes, or of bytes per second.</summary>
+    internal static string FormatBytes(double number) =>
         number switch
         {
             < 1e3 => number.ToString("0", CultureInfo.InvariantCulture),
@@ -18,7 +18,7 @@ internal static class TopNumbers
             _ => FormatShort(number / 1e9, "G"),
         };
 
-    internal static string Time(double microseconds) =>
+    internal static string FormatTime(double microseconds) =>
         microseconds switch
         {
             0 => "0",

@@ -7,11 +7,11 @@ namespace Dcp.Cli.Top;
 internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
 {
     private const int MaxProblems = 3;
-    private const int MaxWrapped = 2;
-    private const int MaxLines = 7;
+    private const int MaxWrappedProblems = 2;
+    private const int MaxLinesPerProblem = 7;
 
     /// <summary>
-    /// The kinds whose long text ends with advice. They follow the others, so that they hide no outage.
+    /// The kinds whose long text ends with advice. They are listed last, so that they cannot hide an outage.
     /// </summary>
     private static readonly string[] s_diagnosticKinds =
     [
@@ -31,14 +31,16 @@ internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
     /// <summary>Only the first diagnoses are wrapped, to leave room for the tables.</summary>
     internal IEnumerable<TopCell[]> Lines(int width)
     {
-        var wrapped = 0;
+        var wrappedCount = 0;
         foreach (var problem in Active.Take(MaxProblems))
         {
             var text = ResultFormatter.Sanitize(problem.Text("text"));
             var style = problem.Text("kind") is "pinned" or "busy" or "pool" or "state"
                 ? TopStyle.Warning
                 : TopStyle.Bad;
-            foreach (var line in GetRank(problem) >= 0 && ++wrapped <= MaxWrapped ? Wrap(text, width) : [text])
+            foreach (
+                var line in GetRank(problem) >= 0 && ++wrappedCount <= MaxWrappedProblems ? Wrap(text, width) : [text]
+            )
                 yield return [new(line, style)];
         }
 
@@ -51,7 +53,7 @@ internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
     /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
     private static IEnumerable<string> Wrap(string text, int width)
     {
-        for (var lines = 1; lines < MaxLines && text.Length > width; lines++)
+        for (var lines = 1; lines < MaxLinesPerProblem && text.Length > width; lines++)
         {
             var end = text.LastIndexOf(' ', Math.Max(0, width));
             if (end <= 0)

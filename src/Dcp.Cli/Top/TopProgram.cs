@@ -11,12 +11,12 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     private const int WindowSize = 5;
 
     private readonly List<TopSample> _samples = [];
-    private string? _problem;
-    private string _readAt = "";
-    private int _scroll;
+    private string? _readError;
+    private string _sampleTimeText = "";
+    private int _scrollOffset;
     private TopOrder _order;
     private string _filter = "";
-    private bool _isTyping;
+    private bool _isEditingFilter;
 
     /// <summary>Prints one screen as text, with the events of one interval.</summary>
     internal async Task RunOnceAsync(TextWriter output, CancellationToken cancellation)
@@ -24,7 +24,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         var before = await reader.ReadAsync(cancellation);
         await Task.Delay(interval, clock, cancellation);
         var now = await reader.ReadAsync(cancellation);
-        TopScreen screen = new(before, now, clock.GetElapsedTime(before.At, now.At).TotalSeconds);
+        TopScreen screen = new(before, now, clock.GetElapsedTime(before.Timestamp, now.Timestamp).TotalSeconds);
         StringBuilder text = new();
         foreach (var line in screen.Header(FormatTime()).Concat(screen.Body(int.MaxValue)))
         {
@@ -38,7 +38,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     internal async Task RunAsync(TextWriter output, CancellationToken cancellation)
     {
         // The first sample comes before the screen changes, so that connection errors appear as plain text.
-        Add(await reader.ReadAsync(cancellation));
+        AddSample(await reader.ReadAsync(cancellation));
         using TopTerminal terminal = new(output);
         do Render(terminal);
         while (
@@ -63,9 +63,9 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         {
             await Task.WhenAny(task, terminal.Events.WaitToReadAsync(stop.Token).AsTask());
             cancellation.ThrowIfCancellationRequested();
-            while (!shouldQuit && terminal.Events.TryRead(out var pressed))
+            while (!shouldQuit && terminal.Events.TryRead(out var keyOrResize))
             {
-                shouldQuit = pressed is { } one && !HandleKey(one);
+                shouldQuit = keyOrResize is { } key && !HandleKey(key);
                 Render(terminal);
             }
         }
@@ -77,10 +77,10 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         return !shouldQuit;
     }
 
-    private void Add(TopSample sample)
+    private void AddSample(TopSample sample)
     {
         _samples.Add(sample);
-        _readAt = FormatTime();
+        _sampleTimeText = FormatTime();
     }
 
     private async Task ReadAsync(CancellationToken cancellation)
@@ -90,24 +90,24 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             var sample = await reader.ReadAsync(cancellation);
 
             // After a restart of the process, earlier counters cannot be compared.
-            if (_problem is not null)
+            if (_readError is not null)
                 _samples.Clear();
-            Add(sample);
+            AddSample(sample);
             if (_samples.Count > WindowSize)
                 _samples.RemoveAt(0);
-            _problem = null;
+            _readError = null;
         }
         catch (Exception e) when (e is IOException or ExternalFailureException)
         {
             _samples.RemoveRange(0, _samples.Count - 1);
-            _problem = e.Message;
+            _readError = e.Message;
         }
     }
 
     /// <summary>Handles a key. False if the user quits.</summary>
     private bool HandleKey(ConsoleKeyInfo key)
     {
-        if (_isTyping)
+        if (_isEditingFilter)
         {
             HandleFilterKey(key);
             return true;
@@ -117,16 +117,16 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             return false;
         if (key.KeyChar is 's' or 'S')
             _order = (TopOrder)(((int)_order + 1) % Enum.GetValues<TopOrder>().Length);
-        _isTyping = key.KeyChar == '/';
+        _isEditingFilter = key.KeyChar == '/';
         if (key.Key == ConsoleKey.Escape)
             _filter = "";
-        _scroll += key.Key switch
+        _scrollOffset += key.Key switch
         {
             ConsoleKey.DownArrow or ConsoleKey.J => 1,
             ConsoleKey.UpArrow or ConsoleKey.K => -1,
             ConsoleKey.PageDown or ConsoleKey.Spacebar => TopTerminal.Size.Height / 2,
             ConsoleKey.PageUp => -TopTerminal.Size.Height / 2,
-            ConsoleKey.Home => -_scroll,
+            ConsoleKey.Home => -_scrollOffset,
             _ => 0,
         };
         return true;
@@ -135,7 +135,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     /// <summary>Handles a key of the filter's text. Enter ends the input, and Escape cancels it.</summary>
     private void HandleFilterKey(ConsoleKeyInfo key)
     {
-        _isTyping = key.Key is not (ConsoleKey.Enter or ConsoleKey.Escape);
+        _isEditingFilter = key.Key is not (ConsoleKey.Enter or ConsoleKey.Escape);
         if (key.Key == ConsoleKey.Escape)
             _filter = "";
         else if (key.Key == ConsoleKey.Backspace)
@@ -148,27 +148,31 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     {
         var (width, height) = TopTerminal.Size;
         var (before, now) = (_samples.Count > 1 ? _samples[0] : null, _samples[^1]);
-        TopScreen screen = new(before, now, before is null ? 0 : clock.GetElapsedTime(before.At, now.At).TotalSeconds);
-        List<IReadOnlyList<TopCell>> lines = [.. screen.Header(_readAt, _problem is not null, width)];
-        if (_problem is { } problem)
+        TopScreen screen = new(
+            before,
+            now,
+            before is null ? 0 : clock.GetElapsedTime(before.Timestamp, now.Timestamp).TotalSeconds
+        );
+        List<IReadOnlyList<TopCell>> lines = [.. screen.Header(_sampleTimeText, _readError is not null, width)];
+        if (_readError is { } problem)
             lines.Add([new(Admin.ResultFormatter.Sanitize(problem), TopStyle.Bad)]);
         List<TopCell[]> body = [.. screen.Body(width, _order, _filter)];
         var visibleRows = Math.Max(1, height - lines.Count - 1);
-        _scroll = Math.Clamp(_scroll, 0, Math.Max(0, body.Count - visibleRows));
-        lines.AddRange(body.Skip(_scroll).Take(visibleRows));
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, body.Count - visibleRows));
+        lines.AddRange(body.Skip(_scrollOffset).Take(visibleRows));
         while (lines.Count < height - 1)
             lines.Add([]);
-        var hiddenRows = Math.Max(0, body.Count - _scroll - visibleRows);
+        var hiddenRows = Math.Max(0, body.Count - _scrollOffset - visibleRows);
         lines.Add([new(FormatKeyHelp(hiddenRows), TopStyle.Faint)]);
         terminal.Show(lines, width, TopTerminal.HasColours);
     }
 
     private string FormatKeyHelp(int hiddenRows)
     {
-        if (_isTyping)
+        if (_isEditingFilter)
             return $"filter: {_filter}_   Enter to apply, Esc to clear";
         var filter = _filter.Length > 0 ? $"filter: {_filter} (Esc to clear)" : "/ filter";
-        var more = hiddenRows > 0 || _scroll > 0 ? $"   {hiddenRows} more lines: arrows, PgDn" : "";
+        var more = hiddenRows > 0 || _scrollOffset > 0 ? $"   {hiddenRows} more lines: arrows, PgDn" : "";
         return $"q quit   s sorted by {_order.ToLabel()}   {filter}{more}";
     }
 

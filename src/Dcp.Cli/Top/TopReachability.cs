@@ -7,16 +7,16 @@ namespace Dcp.Cli.Top;
 /// <param name="problems">The rows of SHOW PROBLEMS for present problems.</param>
 internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyList<TopRow> problems)
 {
-    private const string Database = "database";
+    private const string DatabaseKind = "database";
 
-    private readonly HashSet<string> _reported =
+    private readonly HashSet<string> _databasesWithProblems =
     [
-        .. problems.Where(problem => problem.Text("kind") == Database).Select(problem => problem.Text("subject")),
+        .. problems.Where(problem => problem.Text("kind") == DatabaseKind).Select(problem => problem.Text("subject")),
     ];
 
     /// <summary>
-    /// The number of reachable ones, the unreachable ones without a reported problem, and hosts that others have
-    /// replaced.
+    /// Returns lines for: how many databases and frontends are reachable, the unreachable ones that have no reported
+    /// problem, and the down hosts of the rest.
     /// </summary>
     internal IEnumerable<TopCell[]> Lines()
     {
@@ -24,7 +24,9 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
         if (owners.Count == 0)
             yield break;
         var unreachable = owners
-            .Where(owner => owner.All(IsDown) || (owner.Key.Kind == Database && _reported.Contains(owner.Key.Name)))
+            .Where(owner =>
+                owner.All(IsDown) || (owner.Key.Kind == DatabaseKind && _databasesWithProblems.Contains(owner.Key.Name))
+            )
             .ToList();
         yield return
         [
@@ -33,18 +35,18 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
                 .OrderBy(kind => kind.Key, StringComparer.Ordinal)
                 .Select(kind =>
                 {
-                    var others = kind.Except(unreachable).ToList();
-                    var untried = others.Count(owner => owner.All(IsUntried));
+                    var reachableOrUntried = kind.Except(unreachable).ToList();
+                    var untriedCount = reachableOrUntried.Count(owner => owner.All(IsUntried));
                     return new TopCell(
-                        untried == kind.Count()
+                        untriedCount == kind.Count()
                             ? $"{kind.Key}s not tried yet   "
-                            : $"{kind.Key}s {others.Count - untried} of {kind.Count()} reachable"
-                                + (untried > 0 ? $", {untried} not tried yet   " : "   "),
-                        others.Count < kind.Count() ? TopStyle.Bad : TopStyle.Plain
+                            : $"{kind.Key}s {reachableOrUntried.Count - untriedCount} of {kind.Count()} reachable"
+                                + (untriedCount > 0 ? $", {untriedCount} not tried yet   " : "   "),
+                        reachableOrUntried.Count < kind.Count() ? TopStyle.Bad : TopStyle.Plain
                     );
                 }),
         ];
-        foreach (var owner in unreachable.Where(owner => !_reported.Contains(owner.Key.Name)))
+        foreach (var owner in unreachable.Where(owner => !_databasesWithProblems.Contains(owner.Key.Name)))
         {
             var reason = owner.Select(row => row.Text("last_check")).FirstOrDefault(text => text.Length > 0);
             yield return
@@ -56,13 +58,13 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
             ];
         }
 
-        var down = owners.Except(unreachable).SelectMany(owner => owner).Where(IsDown).ToList();
-        if (down.Count > 0)
+        var downHosts = owners.Except(unreachable).SelectMany(owner => owner).Where(IsDown).ToList();
+        if (downHosts.Count > 0)
             yield return
             [
                 new(
                     ResultFormatter.Sanitize(
-                        $"down: {string.Join(", ", down.Select(row => $"{row.Text("owner")}/{row.Text("name")}"))}"
+                        $"down: {string.Join(", ", downHosts.Select(row => $"{row.Text("owner")}/{row.Text("name")}"))}"
                     ),
                     TopStyle.Warning
                 ),

@@ -17,7 +17,7 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
     /// </summary>
     private const string DcpPools = "DCP_POOLS";
 
-    private static readonly string[] s_shows =
+    private static readonly string[] s_showCommands =
     [
         "STATE",
         DcpPools,
@@ -35,7 +35,7 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
     ];
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly HashSet<string> _unsupported = [];
+    private readonly HashSet<string> _unsupportedCommands = [];
     private SimpleQueryClient? _client;
 
     /// <exception cref="ExternalFailureException">The console cannot be reached, or refuses the
@@ -43,26 +43,26 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
     /// <exception cref="IOException">The connection was lost.</exception>
     internal async Task<TopSample> ReadAsync(CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
             _client ??= await ConnectAsync(cancellation);
-            limit.CancelAfter(s_responseTimeout);
+            timeoutSource.CancelAfter(s_responseTimeout);
             Dictionary<string, IReadOnlyList<TopRow>> tables = [];
-            tables["VERSION"] = await QueryAsync("VERSION", limit.Token);
-            foreach (var show in s_shows.Where(show => !_unsupported.Contains(show)))
+            tables["VERSION"] = await QueryAsync("VERSION", timeoutSource.Token);
+            foreach (var command in s_showCommands.Where(command => !_unsupportedCommands.Contains(command)))
             {
-                var table = show == DcpPools ? Pools : show;
+                var table = command == DcpPools ? Pools : command;
                 if (tables.ContainsKey(table))
                     continue;
                 try
                 {
-                    tables[table] = await QueryAsync(show, limit.Token);
+                    tables[table] = await QueryAsync(command, timeoutSource.Token);
                 }
                 catch (ServerErrorException)
                 {
                     // The console is PgBouncer's, or that of an older dcp.
-                    _unsupported.Add(show);
+                    _unsupportedCommands.Add(command);
                 }
             }
 
@@ -74,7 +74,7 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
             if (e is OperationCanceledException && !cancellation.IsCancellationRequested)
                 throw new IOException("the console is not responding", e);
 
-            // The last words of a dcp that ends.
+            // A dcp that shuts down sends an error before it disconnects.
             if (e is ServerErrorException)
                 throw new IOException(e.Message, e);
             throw;
@@ -89,13 +89,13 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
 
     private Task<SimpleQueryClient> ConnectAsync(CancellationToken cancellation)
     {
-        _unsupported.Clear();
+        _unsupportedCommands.Clear();
         return ConsoleLogin.ConnectAsync(console, cancellation);
     }
 
-    private async Task<IReadOnlyList<TopRow>> QueryAsync(string show, CancellationToken cancellation)
+    private async Task<IReadOnlyList<TopRow>> QueryAsync(string command, CancellationToken cancellation)
     {
-        var result = await _client!.QueryAsync($"SHOW {show}", cancellation);
+        var result = await _client!.QueryAsync($"SHOW {command}", cancellation);
         var names = result.Columns.Select(column => column.Name);
         return [.. result.Rows.Select(row => new TopRow(names.Zip(row).ToDictionary()))];
     }

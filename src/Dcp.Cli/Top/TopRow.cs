@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Cli.Top;
 
-/// <summary>A row of a console's answer: values by column. A missing column is empty, and 0.</summary>
+/// <summary>A row of a console result, by column name. A missing column reads as an empty text, or as 0.</summary>
 internal sealed class TopRow(IReadOnlyDictionary<string, string?> values)
 {
     internal string Text(string column) => values.GetValueOrDefault(column) ?? "";

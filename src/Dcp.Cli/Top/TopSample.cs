@@ -1,19 +1,19 @@
 namespace Dcp.Cli.Top;
 
-/// <summary>The console's answers at one moment. Immutable.</summary>
-/// <param name="At">A timestamp of the reader's clock.</param>
-internal sealed record TopSample(long At, IReadOnlyDictionary<string, IReadOnlyList<TopRow>> Tables)
+/// <summary>The results of the SHOW commands at one moment. Immutable.</summary>
+/// <param name="Timestamp">A timestamp of the reader's clock.</param>
+internal sealed record TopSample(long Timestamp, IReadOnlyDictionary<string, IReadOnlyList<TopRow>> Tables)
 {
     /// <summary>The rows of a table; empty if the console does not have it.</summary>
-    internal IReadOnlyList<TopRow> this[string show] => Tables.GetValueOrDefault(show) ?? [];
+    internal IReadOnlyList<TopRow> this[string table] => Tables.GetValueOrDefault(table) ?? [];
 
-    /// <summary>dcp's own version. It follows PgBouncer's after a dot.</summary>
+    /// <summary>dcp's version, which SHOW VERSION prints after PgBouncer's version and a dot.</summary>
     internal string Version => this["VERSION"] is [var row, ..] ? row.Text("version").Split(" . ")[^1] : "";
 
     /// <summary>The row of a table with these values; null if there was none.</summary>
-    internal TopRow? Find(string show, params ReadOnlySpan<(string Column, string Value)> key)
+    internal TopRow? Find(string table, params ReadOnlySpan<(string Column, string Value)> key)
     {
-        foreach (var row in this[show])
+        foreach (var row in this[table])
         {
             var matches = true;
             foreach (var (column, value) in key)

@@ -4,10 +4,10 @@ namespace Dcp.Cli.Top;
 
 /// <summary>Converts two samples to the lines of a screen: the present state, and the events between them.</summary>
 /// <param name="before">Null if there is only one sample, so that no rate is known.</param>
-/// <param name="seconds">The time between the two.</param>
+/// <param name="seconds">The time between the two samples.</param>
 internal sealed class TopScreen(TopSample? before, TopSample now, double seconds)
 {
-    private const string Console = "pgbouncer";
+    private const string ConsoleDatabase = "pgbouncer";
     private const int MaxHolders = 8;
     private const int MaxStatements = 8;
 
@@ -19,10 +19,10 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
     private readonly TopStateCosts _stateCosts = new(before, now, seconds);
 
     /// <summary>The lines about the whole process, which are always visible.</summary>
-    /// <param name="clock">The time of these stats.</param>
-    /// <param name="isStale">The stats are old, because there is no newer answer.</param>
+    /// <param name="timeText">The time of these stats.</param>
+    /// <param name="isStale">The stats are old, because the last read failed.</param>
     /// <param name="width">The width of the screen.</param>
-    internal IEnumerable<TopCell[]> Header(string clock, bool isStale = false, int width = int.MaxValue)
+    internal IEnumerable<TopCell[]> Header(string timeText, bool isStale = false, int width = int.MaxValue)
     {
         var pools = Pools().ToList();
         var state =
@@ -36,20 +36,20 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         [
             new($"{now.Version}  ", TopStyle.Heading),
             state,
-            isStale ? $" {clock}" : $"  {now.Find("STATE", ("key", "transport"))?.Text("value")}  {clock}",
+            isStale ? $" {timeText}" : $"  {now.Find("STATE", ("key", "transport"))?.Text("value")}  {timeText}",
         ];
         var resetting = pools.Sum(pool => pool.Number("sv_tested"));
         TopCell[] connections =
         [
-            $"clients {TopNumbers.Count(pools.Sum(pool => pool.Number("cl_active")))} active ",
-            new($"{TopNumbers.Count(waiting)} waiting", waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
-            $"   servers {TopNumbers.Count(pools.Sum(pool => pool.Number("sv_active")))} active "
-                + $"{TopNumbers.Count(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle"
-                + (resetting > 0 ? $" {TopNumbers.Count(resetting)} resetting" : ""),
+            $"clients {TopNumbers.FormatCount(pools.Sum(pool => pool.Number("cl_active")))} active ",
+            new($"{TopNumbers.FormatCount(waiting)} waiting", waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
+            $"   servers {TopNumbers.FormatCount(pools.Sum(pool => pool.Number("sv_active")))} active "
+                + $"{TopNumbers.FormatCount(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle"
+                + (resetting > 0 ? $" {TopNumbers.FormatCount(resetting)} resetting" : ""),
         ];
         var rates =
-            $"{Rate("xact_count")} tx/s  {Rate("query_count")} queries/s   in "
-            + $"{Rate("bytes_received", TopNumbers.Bytes)}B/s  out {Rate("bytes_sent", TopNumbers.Bytes)}B/s";
+            $"{FormatTotalRate("xact_count")} tx/s  {FormatTotalRate("query_count")} queries/s   in "
+            + $"{FormatTotalRate("bytes_received", TopNumbers.FormatBytes)}B/s  out {FormatTotalRate("bytes_sent", TopNumbers.FormatBytes)}B/s";
         if (connections.Sum(cell => cell.Text.Length) + 3 + rates.Length <= width)
         {
             yield return [.. connections, $"   {rates}"];
@@ -84,7 +84,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             .Where(lines => lines.Count > 0)
             .SelectMany(lines => lines.Prepend([]));
 
-    private IEnumerable<TopRow> Pools() => now["POOLS"].Where(pool => pool.Text("database") != Console);
+    private IEnumerable<TopRow> Pools() => now["POOLS"].Where(pool => pool.Text("database") != ConsoleDatabase);
 
     private TopTable PoolTable(TopOrder order)
     {
@@ -117,16 +117,16 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             table.Add(
                 Sanitize(pool.Text("database")),
                 Sanitize(pool.Text("user")),
-                TopNumbers.Count(pool.Number("cl_active")),
-                new(TopNumbers.Count(waiting), waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
-                new(TopNumbers.Time(maxWait), maxWait > 1e6 ? TopStyle.Bad : TopStyle.Plain),
-                TopNumbers.Count(pool.Number("sv_active")),
-                TopNumbers.Count(pool.Number("sv_idle") + pool.Number("sv_used")),
-                pool.Has("pool_size") ? TopNumbers.Count(pool.Number("pool_size")) : "",
-                PerSecond(GetCount(pool, "total")),
-                PerSecond(GetCount(pool, "server")),
-                TopNumbers.Count(pool.Number("sv_tested")),
-                TopNumbers.Count(pool.Number("sv_login")),
+                TopNumbers.FormatCount(pool.Number("cl_active")),
+                new(TopNumbers.FormatCount(waiting), waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
+                new(TopNumbers.FormatTime(maxWait), maxWait > 1e6 ? TopStyle.Bad : TopStyle.Plain),
+                TopNumbers.FormatCount(pool.Number("sv_active")),
+                TopNumbers.FormatCount(pool.Number("sv_idle") + pool.Number("sv_used")),
+                pool.Has("pool_size") ? TopNumbers.FormatCount(pool.Number("pool_size")) : "",
+                FormatPerSecond(GetCount(pool, "total")),
+                FormatPerSecond(GetCount(pool, "server")),
+                TopNumbers.FormatCount(pool.Number("sv_tested")),
+                TopNumbers.FormatCount(pool.Number("sv_login")),
                 pool.Text("pool_mode")
             );
         }
@@ -134,7 +134,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         return table;
     }
 
-    /// <summary>The clients that have done the same with their server for a second or more.</summary>
+    /// <summary>Lists the clients that have held a server in the same state for a second or more.</summary>
     private TopTable HolderTable()
     {
         TopTable table = new(
@@ -146,7 +146,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             ">FOR",
             "STATEMENT"
         );
-        var waiting = Pools()
+        var poolsWithWaiters = Pools()
             .Where(pool => pool.Number("cl_waiting") > 0)
             .Select(pool => (pool.Text("database"), pool.Text("user")))
             .ToHashSet();
@@ -155,7 +155,8 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         var holders = now["HOLDERS"]
             .Where(row => row.Number("state_ms") >= 1000)
             .Where(row =>
-                row.Text("state") != "keeps its server" || waiting.Contains((row.Text("database"), row.Text("user")))
+                row.Text("state") != "keeps its server"
+                || poolsWithWaiters.Contains((row.Text("database"), row.Text("user")))
             );
         foreach (var row in holders.OrderBy(row => row.Has("blocked_by")).Take(MaxHolders))
         {
@@ -169,7 +170,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
                 Sanitize($"{row.Text("database")}/{row.Text("user")}"),
                 row.Text("server_pid"),
                 new(Sanitize(state), state == "running" ? TopStyle.Plain : TopStyle.Warning),
-                TopNumbers.Time(row.Number("state_ms") * 1e3),
+                TopNumbers.FormatTime(row.Number("state_ms") * 1e3),
                 Sanitize(row.Text("statement"))
             );
         }
@@ -196,18 +197,18 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
                 .Where(pool => GetCount(pool, "total") + GetCount(pool, "server") + GetCount(pool, "login") > 0)
         )
         {
-            var wait = GetLatencies(pool, "wait")?.Quantile(0.99) ?? 0;
+            var waitP99 = GetLatencies(pool, "wait")?.GetQuantile(0.99) ?? 0;
             table.Add(
                 Sanitize(pool.Text("database")),
                 Sanitize(pool.Text("user")),
-                Quantile(pool, "wait", 0.5),
-                new(Quantile(pool, "wait", 0.99), wait > 1e6 ? TopStyle.Bad : TopStyle.Plain),
-                Quantile(pool, "server", 0.5),
-                Quantile(pool, "server", 0.99),
-                Quantile(pool, "total", 0.5),
-                Quantile(pool, "total", 0.99),
-                Quantile(pool, "login", 0.99),
-                Quantile(pool, "server_login", 0.99)
+                FormatQuantile(pool, "wait", 0.5),
+                new(FormatQuantile(pool, "wait", 0.99), waitP99 > 1e6 ? TopStyle.Bad : TopStyle.Plain),
+                FormatQuantile(pool, "server", 0.5),
+                FormatQuantile(pool, "server", 0.99),
+                FormatQuantile(pool, "total", 0.5),
+                FormatQuantile(pool, "total", 0.99),
+                FormatQuantile(pool, "login", 0.99),
+                FormatQuantile(pool, "server_login", 0.99)
             );
         }
 
@@ -235,12 +236,12 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             table.Add(
                 Sanitize($"{row.Text("database")}/{row.Text("user")}"),
                 Percent(row.Number("database_ms"), total),
-                TopNumbers.Count(row.Number("calls")),
-                TopNumbers.Time(row.Number("mean_ms") * 1e3),
-                TopNumbers.Time(row.Number("max_ms") * 1e3),
+                TopNumbers.FormatCount(row.Number("calls")),
+                TopNumbers.FormatTime(row.Number("mean_ms") * 1e3),
+                TopNumbers.FormatTime(row.Number("max_ms") * 1e3),
                 Percent(row.Number("wait_ms"), totalMs),
                 Percent(row.Number("send_ms"), totalMs),
-                TopNumbers.Count(row.Number("errors")),
+                TopNumbers.FormatCount(row.Number("errors")),
                 Sanitize(row.Text("statement"))
             );
         }
@@ -267,24 +268,24 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         foreach (var row in now["FRONTENDS"].OrderBy(row => row.Number("targets_up") > 0))
         {
             var old = before?.Find("FRONTENDS", ("name", row.Text("name")));
-            var up = row.Number("targets_up");
+            var targetsUp = row.Number("targets_up");
             table.Add(
                 Sanitize(row.Text("name")),
-                TopNumbers.Count(row.Number("sessions")),
+                TopNumbers.FormatCount(row.Number("sessions")),
                 new(
-                    TopNumbers.Count(row.Number("waiting")),
+                    TopNumbers.FormatCount(row.Number("waiting")),
                     row.Number("waiting") > 0 ? TopStyle.Warning : TopStyle.Plain
                 ),
-                TopNumbers.Count(row.Number("maxconn")),
-                FormatRate(row, old, "total_sessions", TopNumbers.Count),
-                FormatRate(row, old, "bytes_in", TopNumbers.Bytes),
-                FormatRate(row, old, "bytes_out", TopNumbers.Bytes),
-                TopNumbers.Count(row.Number("errors")),
-                TopNumbers.Count(row.Number("retries")),
+                TopNumbers.FormatCount(row.Number("maxconn")),
+                FormatRate(row, old, "total_sessions", TopNumbers.FormatCount),
+                FormatRate(row, old, "bytes_in", TopNumbers.FormatBytes),
+                FormatRate(row, old, "bytes_out", TopNumbers.FormatBytes),
+                TopNumbers.FormatCount(row.Number("errors")),
+                TopNumbers.FormatCount(row.Number("retries")),
                 new(
-                    $"{up:0}/{row.Number("targets"):0}",
-                    up == 0 ? TopStyle.Bad
-                        : up < row.Number("targets") ? TopStyle.Warning
+                    $"{targetsUp:0}/{row.Number("targets"):0}",
+                    targetsUp == 0 ? TopStyle.Bad
+                        : targetsUp < row.Number("targets") ? TopStyle.Warning
                         : TopStyle.Good
                 )
             );
@@ -328,10 +329,10 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
                         : TopStyle.Warning
                 ),
                 Sanitize(row.Text("role")),
-                TopNumbers.Count(row.Number("connections")),
+                TopNumbers.FormatCount(row.Number("connections")),
                 row.Text("weight") + (row.Number("backup") > 0 ? "b" : ""),
-                FormatRate(row, old, "total_connections", TopNumbers.Count),
-                TopNumbers.Count(row.Number("connect_errors")),
+                FormatRate(row, old, "total_connections", TopNumbers.FormatCount),
+                TopNumbers.FormatCount(row.Number("connect_errors")),
                 row.Text("history"),
                 new(Sanitize(row.Text("last_check")), TopStyle.Faint)
             );
@@ -367,23 +368,26 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
 
     private double GetCount(TopRow pool, string kind) => GetLatencies(pool, kind)?.Count ?? 0;
 
-    private string Quantile(TopRow pool, string kind, double quantile) =>
-        GetLatencies(pool, kind) is { Count: > 0 } latencies ? TopNumbers.Time(latencies.Quantile(quantile)) : "-";
+    private string FormatQuantile(TopRow pool, string kind, double quantile) =>
+        GetLatencies(pool, kind) is { Count: > 0 } latencies
+            ? TopNumbers.FormatTime(latencies.GetQuantile(quantile))
+            : "-";
 
-    private string PerSecond(double count) => before is null || seconds <= 0 ? "-" : TopNumbers.Count(count / seconds);
+    private string FormatPerSecond(double count) =>
+        before is null || seconds <= 0 ? "-" : TopNumbers.FormatCount(count / seconds);
 
     private string FormatRate(TopRow row, TopRow? old, string column, Func<double, string> format) =>
         old is null || seconds <= 0 ? "-" : format(Math.Max(0, row.Number(column) - old.Number(column)) / seconds);
 
-    private string Rate(string column, Func<double, string>? format = null)
+    private string FormatTotalRate(string column, Func<double, string>? format = null)
     {
         if (before is null || seconds <= 0)
             return "-";
         var delta = Sum(now) - Sum(before);
-        return (format ?? TopNumbers.Count)(Math.Max(0, delta) / seconds);
+        return (format ?? TopNumbers.FormatCount)(Math.Max(0, delta) / seconds);
 
-        double Sum(TopSample reading) =>
-            reading["STATS_TOTALS"].Where(row => row.Text("database") != Console).Sum(row => row.Number(column));
+        double Sum(TopSample sample) =>
+            sample["STATS_TOTALS"].Where(row => row.Text("database") != ConsoleDatabase).Sum(row => row.Number(column));
     }
 
     private static string Sanitize(string text) => ResultFormatter.Sanitize(text);

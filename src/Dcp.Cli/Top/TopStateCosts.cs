@@ -4,7 +4,7 @@ namespace Dcp.Cli.Top;
 
 /// <summary>The cost of session state between two samples. Rows without a cost are left out.</summary>
 /// <param name="before">Null if there is only one sample, so that no rate is known.</param>
-/// <param name="seconds">The time between the two.</param>
+/// <param name="seconds">The time between the two samples.</param>
 internal sealed class TopStateCosts(TopSample? before, TopSample now, double seconds)
 {
     private const int MaxCauses = 5;
@@ -23,10 +23,10 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
             if (rate("questions") + rate("cleanings") + rate("restores") + rate("own_answers") > 0)
                 table.Add(
                     FormatPool(row),
-                    TopNumbers.Count(rate("questions")),
-                    TopNumbers.Count(rate("cleanings")),
-                    TopNumbers.Count(rate("restores")),
-                    TopNumbers.Count(rate("own_answers"))
+                    TopNumbers.FormatCount(rate("questions")),
+                    TopNumbers.FormatCount(rate("cleanings")),
+                    TopNumbers.FormatCount(rate("restores")),
+                    TopNumbers.FormatCount(rate("own_answers"))
                 );
         }
 
@@ -37,12 +37,12 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
     internal TopTable CauseTable()
     {
         TopTable table = new("STATE CAUSES", new(">STATE QUERIES/S", 1), new(">RESETS/S", 2), "STATEMENT");
-        foreach (var (row, rate) in Rates("STATE_CAUSES").Where(one => Cost(one.Rate) > 0).Take(MaxCauses))
+        foreach (var (row, rate) in Rates("STATE_CAUSES").Where(entry => Cost(entry.Rate) > 0).Take(MaxCauses))
         {
             table.Add(
                 FormatPool(row),
-                TopNumbers.Count(rate("questions")),
-                TopNumbers.Count(rate("cleanings")),
+                TopNumbers.FormatCount(rate("questions")),
+                TopNumbers.FormatCount(rate("cleanings")),
                 ResultFormatter.Sanitize(row.Text("statement"))
             );
             table.AddDetail(new TopCell($"  {ResultFormatter.Sanitize(row.Text("reason"))}", TopStyle.Faint));
@@ -52,14 +52,14 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
     }
 
     /// <summary>The rows of a table with the rates of their columns, the most expensive first.</summary>
-    private IEnumerable<(TopRow Row, Func<string, double> Rate)> Rates(string show)
+    private IEnumerable<(TopRow Row, Func<string, double> Rate)> Rates(string table)
     {
         if (before is null || seconds <= 0)
             return [];
-        var old = before[show].ToLookup(GetKey);
-        return now[show]
+        var old = before[table].ToLookup(GetKey);
+        return now[table]
             .Select(row => (Row: row, Rate: GetRates(row, old[GetKey(row)].FirstOrDefault())))
-            .OrderByDescending(one => Cost(one.Rate));
+            .OrderByDescending(entry => Cost(entry.Rate));
     }
 
     private Func<string, double> GetRates(TopRow row, TopRow? old) =>

@@ -2,8 +2,9 @@ namespace Dcp.Cli.Top;
 
 /// <summary>A column of the screen.</summary>
 /// <param name="Title">A <c>&gt;</c> at the beginning marks a column of numbers, which are aligned right.</param>
-/// <param name="Rank">On a narrow screen, columns with the highest rank are removed first; 0 always stays.</param>
-internal readonly record struct TopColumn(string Title, int Rank = 0)
+/// <param name="DropPriority">On a narrow screen, columns with the highest value are removed first; 0 always
+/// stays.</param>
+internal readonly record struct TopColumn(string Title, int DropPriority = 0)
 {
     internal bool IsNumber => Title.StartsWith('>');
 
@@ -52,19 +53,19 @@ internal sealed class TopTable(params TopColumn[] columns)
         var naturalWidths = columns
             .Select((column, i) => Math.Max(column.Heading.Length, rows.Max(row => row[i].Text.Length)))
             .ToArray();
-        var shown = ChooseColumns(naturalWidths, rows, width);
-        var widths = shown.Select(i => naturalWidths[i]).ToArray();
-        ShrinkColumns(shown, widths, width);
-        if (!columns[shown[^1]].IsNumber)
-            widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(one => (long)one + Gap));
+        var shownColumns = ChooseColumns(naturalWidths, rows, width);
+        var widths = shownColumns.Select(i => naturalWidths[i]).ToArray();
+        ShrinkColumns(shownColumns, widths, width);
+        if (!columns[shownColumns[^1]].IsNumber)
+            widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(columnWidth => (long)columnWidth + Gap));
         yield return FormatRow(
-            [.. shown.Select(i => new TopCell(columns[i].Heading, TopStyle.Heading))],
-            shown,
+            [.. shownColumns.Select(i => new TopCell(columns[i].Heading, TopStyle.Heading))],
+            shownColumns,
             widths
         );
         foreach (var row in rows)
         {
-            yield return FormatRow([.. shown.Select(i => row[i])], shown, widths);
+            yield return FormatRow([.. shownColumns.Select(i => row[i])], shownColumns, widths);
             if (_details.TryGetValue(row, out var detail))
                 yield return [detail with { Text = TruncateEnd(detail.Text, Math.Max(1, width)) }];
         }
@@ -74,29 +75,30 @@ internal sealed class TopTable(params TopColumn[] columns)
     private int[] ChooseColumns(int[] naturalWidths, List<TopCell[]> rows, int width)
     {
         // Columns that are empty in all rows are removed.
-        List<int> shown =
+        List<int> shownColumns =
         [
             .. Enumerable
                 .Range(0, columns.Length)
-                .Where(i => columns[i].Rank == 0 || rows.Exists(row => row[i].Text.Length > 0)),
+                .Where(i => columns[i].DropPriority == 0 || rows.Exists(row => row[i].Text.Length > 0)),
         ];
         while (
-            shown.Sum(i =>
+            shownColumns.Sum(i =>
                 (long)(columns[i].IsNumber ? naturalWidths[i] : Math.Min(naturalWidths[i], ReadableWidth)) + Gap
             ) - Gap
                 > width
-            && shown.MaxBy(i => columns[i].Rank) is var last
-            && columns[last].Rank > 0
+            && shownColumns.MaxBy(i => columns[i].DropPriority) is var columnToDrop
+            && columns[columnToDrop].DropPriority > 0
         )
-            shown.Remove(last);
-        return [.. shown];
+            shownColumns.Remove(columnToDrop);
+        return [.. shownColumns];
     }
 
-    private void ShrinkColumns(int[] shown, int[] widths, int width)
+    private void ShrinkColumns(int[] shownColumns, int[] widths, int width)
     {
         // The last text gets what is left.
         for (
-            var excess = widths[..^1].Sum(one => (long)one + Gap) + Math.Min(widths[^1], MinWidth) - width;
+            var excess =
+                widths[..^1].Sum(columnWidth => (long)columnWidth + Gap) + Math.Min(widths[^1], MinWidth) - width;
             excess > 0;
             excess--
         )
@@ -104,7 +106,11 @@ internal sealed class TopTable(params TopColumn[] columns)
             var longest = -1;
             for (var i = 0; i < widths.Length - 1; i++)
             {
-                if (!columns[shown[i]].IsNumber && widths[i] > MinWidth && (longest < 0 || widths[i] > widths[longest]))
+                if (
+                    !columns[shownColumns[i]].IsNumber
+                    && widths[i] > MinWidth
+                    && (longest < 0 || widths[i] > widths[longest])
+                )
                     longest = i;
             }
 
@@ -118,11 +124,11 @@ internal sealed class TopTable(params TopColumn[] columns)
     private static string TruncateMiddle(string text, int width) =>
         text.Length <= width ? text : $"{text[..((width - 1) / 2)]}…{text[^(width - 1 - ((width - 1) / 2))..]}";
 
-    /// <summary>Cuts the last text of a line, whose beginning says more.</summary>
+    /// <summary>Cuts a text at its end. Used for the last column, whose beginning matters most.</summary>
     private static string TruncateEnd(string text, int width) =>
         text.Length <= width ? text : $"{text[..(width - 1)]}…";
 
-    private TopCell[] FormatRow(TopCell[] row, int[] shown, int[] widths) =>
+    private TopCell[] FormatRow(TopCell[] row, int[] shownColumns, int[] widths) =>
         [
             .. row.Select(
                 (cell, i) =>
@@ -130,7 +136,7 @@ internal sealed class TopTable(params TopColumn[] columns)
                     {
                         Text =
                             (
-                                columns[shown[i]].IsNumber ? cell.Text.PadLeft(widths[i])
+                                columns[shownColumns[i]].IsNumber ? cell.Text.PadLeft(widths[i])
                                 : i == row.Length - 1 ? TruncateEnd(cell.Text, widths[i])
                                 : TruncateMiddle(cell.Text, widths[i]).PadRight(widths[i])
                             ) + (i == row.Length - 1 ? "" : new string(' ', Gap)),

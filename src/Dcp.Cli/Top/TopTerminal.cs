@@ -16,7 +16,7 @@ internal sealed class TopTerminal : IDisposable
         MinHeight = 4;
 
     private readonly TextWriter _output;
-    private readonly PosixSignalRegistration _resized;
+    private readonly PosixSignalRegistration _resizeRegistration;
     private readonly Channel<ConsoleKeyInfo?> _events = Channel.CreateBounded<ConsoleKeyInfo?>(
         new BoundedChannelOptions(64) { FullMode = BoundedChannelFullMode.DropOldest }
     );
@@ -27,14 +27,14 @@ internal sealed class TopTerminal : IDisposable
         _output.Write(EnterSequence);
         _output.Flush();
 #pragma warning disable CA1416 // dcp only runs on Linux.
-        _resized = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => _events.Writer.TryWrite(null));
+        _resizeRegistration = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => _events.Writer.TryWrite(null));
 #pragma warning restore CA1416
         if (Console.IsInputRedirected)
             return;
 
         // Reading a key blocks, and the program does not wait for this thread at its end.
-        Thread keys = new(ReadKeys) { IsBackground = true, Name = "keys" };
-        keys.Start();
+        Thread keyThread = new(ReadKeys) { IsBackground = true, Name = "keys" };
+        keyThread.Start();
     }
 
     /// <summary>The pressed keys; null for a changed size.</summary>
@@ -66,7 +66,7 @@ internal sealed class TopTerminal : IDisposable
 
     public void Dispose()
     {
-        _resized.Dispose();
+        _resizeRegistration.Dispose();
         _output.Write(LeaveSequence);
         _output.Flush();
     }

@@ -4,12 +4,12 @@ using System.Net.Sockets;
 namespace Dcp.Cluster.Agents;
 
 /// <summary>
-/// Tells a network that an address is now on this host, so that neighbours do not send to its previous one: with ARP,
+/// Tells a network that an address is now on this host, so that neighbours do not send to the previous host: with ARP,
 /// or for IPv6 with an unsolicited neighbour advertisement (RFC 4861, 7.2.6). Needs CAP_NET_RAW.
 /// </summary>
 internal static class AddressAnnouncer
 {
-    private const int Advertisement = 136;
+    private const int AdvertisementType = 136;
     private const byte OverrideFlag = 0x20;
     private const byte TargetLinkLayerOption = 2;
     private const int HopLimit = 255;
@@ -44,15 +44,15 @@ internal static class AddressAnnouncer
     }
 
     /// <summary>The message without its checksum, which the kernel fills in.</summary>
-    internal static byte[] CreateMessage(IPAddress address, byte[] hardware)
+    internal static byte[] CreateMessage(IPAddress address, byte[] macAddress)
     {
         var message = new byte[24 + 8];
-        message[0] = Advertisement;
+        message[0] = AdvertisementType;
         message[4] = OverrideFlag;
         address.GetAddressBytes().CopyTo(message, 8);
         message[24] = TargetLinkLayerOption;
         message[25] = 1;
-        hardware.AsSpan(0, Math.Min(6, hardware.Length)).CopyTo(message.AsSpan(26));
+        macAddress.AsSpan(0, Math.Min(6, macAddress.Length)).CopyTo(message.AsSpan(26));
         return message;
     }
 }

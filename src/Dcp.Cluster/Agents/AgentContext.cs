@@ -45,7 +45,7 @@ internal sealed class AgentContext(Func<string, string?> environment, TextWriter
     /// <summary>Reports the reason, and returns the code.</summary>
     internal int Fail(int code, string message)
     {
-        // Pacemaker shows the text after this word.
+        // Pacemaker shows the text after this prefix as the failure's reason.
         error.WriteLine($"ocf-exit-reason:{message}");
         return code;
     }

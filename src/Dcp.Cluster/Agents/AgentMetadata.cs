@@ -45,8 +45,8 @@ internal static class AgentMetadata
 
     private static XElement CreateAction(AgentAction action)
     {
-        var element = Markup.Element($"""<action name="{action.Name}" timeout="{action.Timeout}s"/>""");
-        element.SetAttributeValue("interval", action.Interval is { } interval ? $"{interval}s" : null);
+        var element = Markup.Element($"""<action name="{action.Name}" timeout="{action.TimeoutSeconds}s"/>""");
+        element.SetAttributeValue("interval", action.IntervalSeconds is { } interval ? $"{interval}s" : null);
         return element;
     }
 }
@@ -61,4 +61,4 @@ internal sealed record AgentParameter(
 );
 
 /// <summary>An action with its times in seconds. Without an interval, it is not repeated.</summary>
-internal sealed record AgentAction(string Name, int Timeout, int? Interval = null);
+internal sealed record AgentAction(string Name, int TimeoutSeconds, int? IntervalSeconds = null);

@@ -42,7 +42,7 @@ internal static class AgentProgram
     }
 
     /// <summary>
-    /// The action works without a valid configuration, because dcp was started with an earlier one. If it failed, a
+    /// Returns true for actions that must work even if the file has become invalid since dcp started. Otherwise a
     /// mistake in the file would cause the host to be fenced, or prevent an address from using a working dcp.
     /// </summary>
     private static bool WorksWithoutConfig(string agent, string action) =>

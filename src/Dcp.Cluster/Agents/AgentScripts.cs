@@ -6,7 +6,7 @@ namespace Dcp.Cluster.Agents;
 /// <summary>Writes the scripts with which Pacemaker finds the agents. They call this program.</summary>
 internal static class AgentScripts
 {
-    internal const UnixFileMode Mode =
+    internal const UnixFileMode ExecutableMode =
         UnixFileMode.UserRead
         | UnixFileMode.UserWrite
         | UnixFileMode.UserExecute
@@ -17,7 +17,7 @@ internal static class AgentScripts
 
     // While the program is being replaced, it may be missing or incomplete. Pacemaker would see a failed monitor, then
     // a failed stop, and have the host fenced. So actions that do not need the program work without it.
-    private const string CommonPart = """
+    private const string ExitCodeHandling = """
         code=$?
         case $code in
         [0-57-9]) exit $code ;; # 6, which an older dcp may say, is 'stop it on all hosts' to Pacemaker
@@ -44,7 +44,7 @@ internal static class AgentScripts
         """;
 
     internal static string CreateScript(string agent) =>
-        $"{SelfCommand.CreateCallScript("ocf", agent)}{CommonPart}\n{(agent == AgentProgram.Pooler ? PoolerFallback : VipFallback)}\n";
+        $"{SelfCommand.CreateCallScript("ocf", agent)}{ExitCodeHandling}\n{(agent == AgentProgram.Pooler ? PoolerFallback : VipFallback)}\n";
 
     /// <param name="directory">The directory resource.d, usually <c>/usr/lib/ocf/resource.d</c>.</param>
     internal static void Write(string directory)
@@ -55,7 +55,7 @@ internal static class AgentScripts
             var path = $"{directory}/{ResourceNames.Provider}/{agent}";
             File.WriteAllText(path, CreateScript(agent));
             if (!OperatingSystem.IsWindows())
-                File.SetUnixFileMode(path, Mode);
+                File.SetUnixFileMode(path, ExecutableMode);
         }
     }
 }

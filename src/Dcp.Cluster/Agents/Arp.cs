@@ -11,20 +11,20 @@ internal sealed class Arp : IDisposable
 {
     private const int PacketLength = 28;
 
-    /// <summary>The number of ARP among the protocols of Ethernet, in network order.</summary>
+    /// <summary>ARP's EtherType, in network byte order.</summary>
     private static readonly short s_protocol = IPAddress.HostToNetworkOrder((short)0x0806);
 
     private readonly Socket _socket;
-    private readonly byte[] _hardware;
+    private readonly byte[] _macAddress;
     private readonly BroadcastEndPoint _broadcast;
 
     /// <exception cref="ClusterException">There is no such interface, or the privilege is missing.</exception>
     internal Arp(string device)
     {
         var nic = Networks.GetInterface(device);
-        _hardware = nic.GetPhysicalAddress().GetAddressBytes();
-        if (_hardware.Length != 6)
-            _hardware = new byte[6];
+        _macAddress = nic.GetPhysicalAddress().GetAddressBytes();
+        if (_macAddress.Length != 6)
+            _macAddress = new byte[6];
         _broadcast = new BroadcastEndPoint(nic.GetIPProperties().GetIPv4Properties().Index);
         try
         {
@@ -70,7 +70,7 @@ internal sealed class Arp : IDisposable
         byte[] packet =
         [
             .. (ReadOnlySpan<byte>)[0, 1, 8, 0, 6, 4, 0, operation],
-            .. _hardware,
+            .. _macAddress,
             .. sender.GetAddressBytes(),
             .. new byte[6],
             .. target.GetAddressBytes(),
@@ -95,11 +95,11 @@ internal sealed class Arp : IDisposable
         public override SocketAddress Serialize()
         {
             SocketAddress address = new(AddressFamily.Packet, 20);
-            var name = address.Buffer.Span;
-            BitConverter.TryWriteBytes(name[2..], s_protocol);
-            BitConverter.TryWriteBytes(name[4..], index);
-            name[11] = 6;
-            name.Slice(12, 6).Fill(0xff);
+            var bytes = address.Buffer.Span;
+            BitConverter.TryWriteBytes(bytes[2..], s_protocol);
+            BitConverter.TryWriteBytes(bytes[4..], index);
+            bytes[11] = 6;
+            bytes.Slice(12, 6).Fill(0xff);
             return address;
         }
     }

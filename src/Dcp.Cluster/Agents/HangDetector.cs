@@ -1,8 +1,8 @@
 namespace Dcp.Cluster.Agents;
 
 /// <summary>
-/// Distinguishes a frozen dcp from a busy one, while its answer is missing. On a busy host its threads wait for a
-/// processor or a disk, and it will answer. If all its threads sleep at every check, it never will.
+/// Distinguishes a frozen dcp from a busy one, while a response is overdue. A busy dcp has threads that wait for a
+/// processor or a disk. If all its threads sleep at every check, it is frozen.
 /// </summary>
 internal sealed class HangDetector
 {
@@ -16,7 +16,7 @@ internal sealed class HangDetector
     private int _stoppedSamples;
 
     /// <summary>
-    /// Adds the states of all its threads, one letter each (proc_pid_stat(5)). True if dcp is frozen.
+    /// Adds the states of all of dcp's threads, one letter each (proc_pid_stat(5)). True if dcp is frozen.
     /// </summary>
     internal bool AddSample(string states)
     {

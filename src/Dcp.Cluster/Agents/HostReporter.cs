@@ -16,17 +16,17 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     private static readonly TimeSpan s_resendInterval = TimeSpan.FromSeconds(10);
 
     // If a database is down, all hosts lose it, but each notices at a different time. When their reports take effect
-    // together, no address moves. One after the other, they would move every address once for nothing. A file may also
+    // together, no address moves. Without the delay, every address would move once needlessly. A file may also
     // be missing for the moment in which it is replaced.
-    private const string Delay = "2s";
+    private const string DampeningDelay = "2s";
 
     /// <summary>After this time, all reports have taken effect.</summary>
     internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>The value for files with which dcp would not start.</summary>
-    internal const string Unusable = "unusable";
+    /// <summary>The digest reported for a configuration with which dcp would not start.</summary>
+    internal const string InvalidConfigDigest = "unusable";
 
-    /// <summary>Reports about the dcp that Pacemaker runs here, for other programs than its agent.</summary>
+    /// <summary>Creates a reporter for this host's dcp, for use outside the resource agent.</summary>
     internal static HostReporter ForThisHost() =>
         new(new PoolerRecord(AgentContext.DefaultStateDirectory, ResourceNames.Pooler), TimeProvider.System);
 
@@ -36,7 +36,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     /// </summary>
     internal async Task ReportAsync(PoolerFile file, bool force, NodeReport? served = null)
     {
-        force |= record.LastReport is null || record.ReportAge(clock) >= s_resendInterval;
+        force |= record.LastReport is null || record.GetReportAge(clock) >= s_resendInterval;
         try
         {
             await ReportChangesAsync(file, force, served).ConfigureAwait(false);
@@ -51,25 +51,28 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     {
         if (file.Config is { } config)
         {
-            var value = await PoolerEndPoint.ReachesDatabaseAsync(config, clock).ConfigureAwait(false) ? "1" : "0";
-            if (record.DatabaseState != value)
+            var databaseState = await PoolerEndPoint.ReachesDatabaseAsync(config, clock).ConfigureAwait(false)
+                ? "1"
+                : "0";
+            if (record.DatabaseState != databaseState)
             {
                 force = true;
-                record.DatabaseState = value;
+                record.DatabaseState = databaseState;
             }
             if (force)
-                await SetAsync(ResourceNames.DatabaseAttribute, value, Delay).ConfigureAwait(false);
+                await SetAsync(ResourceNames.ReachabilityAttribute, databaseState, DampeningDelay)
+                    .ConfigureAwait(false);
         }
-        var isUnfit = record.IsIncomplete || served is { HasNoUsers: true } or { IsBehind: true };
+        var isUnfit = record.HasMissingFiles || served is { HasNoUsers: true } or { IsBehind: true };
         var port = (isUnfit ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
-        var files = file.ComputeDigest() ?? Unusable;
-        if (!force && record.LastReport == $"{port} {files} {served}")
+        var digest = file.ComputeDigest() ?? InvalidConfigDigest;
+        if (!force && record.LastReport == $"{port} {digest} {served}")
             return;
-        await SetAsync(ResourceNames.PortAttribute, port, Delay).ConfigureAwait(false);
-        await SetAsync(ResourceNames.FilesAttribute, files, "0").ConfigureAwait(false);
+        await SetAsync(ResourceNames.PortAttribute, port, DampeningDelay).ConfigureAwait(false);
+        await SetAsync(ResourceNames.ConfigDigestAttribute, digest, "0").ConfigureAwait(false);
         if (served is not null)
             await SetAsync(ResourceNames.ServedAttribute, served.ToString(), "0").ConfigureAwait(false);
-        record.LastReport = $"{port} {files} {served}";
+        record.LastReport = $"{port} {digest} {served}";
     }
 
     /// <exception cref="ClusterException">Pacemaker has not accepted the value.</exception>

@@ -4,7 +4,7 @@ using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
 
-/// <summary>Finds the dcp that Pacemaker runs on this host, for other programs than its agent.</summary>
+/// <summary>Finds the dcp that Pacemaker runs on this host, for use outside the resource agent.</summary>
 internal static class ManagedPooler
 {
     /// <summary>Null if Pacemaker runs none.</summary>
@@ -16,5 +16,5 @@ internal static class ManagedPooler
 
     /// <summary>The dcp that listens on this configuration's address is the one that Pacemaker runs.</summary>
     internal static bool IsManaged(PoolerSettings settings) =>
-        Find() is { } record && record.Socket == Target.GetSocketPath(settings.UnixSocketDir, settings.ListenPort);
+        Find() is { } record && record.SocketPath == Target.GetSocketPath(settings.UnixSocketDir, settings.ListenPort);
 }

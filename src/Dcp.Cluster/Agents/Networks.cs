@@ -10,19 +10,19 @@ internal static class Networks
     internal static int GetBitCount(IPAddress address) => address.GetAddressBytes().Length * 8;
 
     /// <summary>
-    /// <paramref name="address"/> is in the network of <paramref name="member"/>. False if they are of different
-    /// families.
+    /// <paramref name="address"/> is in the network of <paramref name="networkAddress"/>. False if they are of
+    /// different families.
     /// </summary>
-    internal static bool IsInNetwork(IPAddress address, IPAddress member, int prefix)
+    internal static bool IsInNetwork(IPAddress address, IPAddress networkAddress, int prefixLength)
     {
-        if (address.AddressFamily != member.AddressFamily)
+        if (address.AddressFamily != networkAddress.AddressFamily)
             return false;
         var addressBytes = address.GetAddressBytes();
-        var other = member.GetAddressBytes();
-        for (var i = 0; i < addressBytes.Length && prefix > 0; i++, prefix -= 8)
+        var networkBytes = networkAddress.GetAddressBytes();
+        for (var i = 0; i < addressBytes.Length && prefixLength > 0; i++, prefixLength -= 8)
         {
-            var mask = prefix >= 8 ? 0xff : 0xff << (8 - prefix);
-            if (((addressBytes[i] ^ other[i]) & mask) != 0)
+            var mask = prefixLength >= 8 ? 0xff : 0xff << (8 - prefixLength);
+            if (((addressBytes[i] ^ networkBytes[i]) & mask) != 0)
                 return false;
         }
 
@@ -31,14 +31,14 @@ internal static class Networks
 
     /// <exception cref="ClusterException">There is none with this name.</exception>
     internal static NetworkInterface GetInterface(string name) =>
-        NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(found => found.Name == name)
+        NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(nic => nic.Name == name)
         ?? throw new ClusterException($"interface '{name}' does not exist");
 
     /// <summary>The interface that has an address in the same network as this one; null if there is none.</summary>
     internal static string? FindInterfaceInNetwork(IPAddress address) =>
-        FindInterface(found => IsInNetwork(address, found.Address, found.PrefixLength));
+        FindInterface(unicast => IsInNetwork(address, unicast.Address, unicast.PrefixLength));
 
-    /// <summary>The interface that has such an address; null if there is none.</summary>
+    /// <summary>The interface that has a matching address; null if there is none.</summary>
     internal static string? FindInterface(
         Func<UnicastIPAddressInformation, bool> matches,
         bool includeLoopback = false

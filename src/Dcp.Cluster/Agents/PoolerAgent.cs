@@ -29,7 +29,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             "Manages the dcp connection pooler",
             "Runs dcp under its supervisor. Configure it as a clone, so that dcp runs on every node and only "
                 + "virtual IP addresses (ocf:dcp:vip) move. The monitor action "
-                + $"sets the node attribute {ResourceNames.DatabaseAttribute} to 1 or 0.",
+                + $"sets the node attribute {ResourceNames.ReachabilityAttribute} to 1 or 0.",
             [new AgentParameter("config", "string", true, "dcp's configuration file")],
             [
                 new("start", 60),
@@ -46,7 +46,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     internal async Task<int> StartAsync()
     {
-        if (await MonitorAsync(quick: true).ConfigureAwait(false) == OcfCode.Success)
+        if (await MonitorAsync(skipsReporting: true).ConfigureAwait(false) == OcfCode.Success)
             return OcfCode.Success;
         await StopAsync().ConfigureAwait(false);
         var config = file.Config!;
@@ -56,12 +56,12 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         {
             if (await AskAsync(s_responseTimeout).ConfigureAwait(false) is (var served, null))
             {
-                _record.IsIncomplete = file.Fault is not null;
+                _record.HasMissingFiles = file.Fault is not null;
                 await ReportAsync(pid, served, force: true).ConfigureAwait(false);
                 return OcfCode.Success;
             }
 
-            // Its command line cannot tell: that is empty for a moment whenever it executes another program.
+            // IsSupervisor would not work here: a process's command line is empty for a moment during exec.
             if (!ProcessGroup.HasLeader(pid))
                 return context.Fail(OcfCode.GenericError, "dcp exited during startup; see its log");
             await Task.Delay(s_pollInterval, clock).ConfigureAwait(false);
@@ -129,20 +129,20 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         return true;
     }
 
-    /// <param name="quick">Only check whether it is running.</param>
-    internal async Task<int> MonitorAsync(bool quick = false)
+    /// <param name="skipsReporting">Only check whether it is running.</param>
+    internal async Task<int> MonitorAsync(bool skipsReporting = false)
     {
         if (FindSupervisor() is not { } pid)
             return OcfCode.NotRunning;
-        var (served, problem) = await AskUnlessFrozenAsync(pid, quick ? s_responseTimeout : s_monitorTimeout)
+        var (served, problem) = await AskUnlessFrozenAsync(pid, skipsReporting ? s_responseTimeout : s_monitorTimeout)
             .ConfigureAwait(false);
         _record.IsUnresponsive = problem is not null;
         if (problem is not null)
             return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");
-        // The record could not be written, or was removed. dcp has answered where this configuration says.
+        // The record could not be written, or was removed. dcp has responded at this configuration's socket.
         if (_record.ProcessId != pid && file.Config is { } config)
             SaveRecord(pid, config);
-        if (quick)
+        if (skipsReporting)
             return OcfCode.Success;
         await ReloadWhenRepairedAsync().ConfigureAwait(false);
         await ReportAsync(pid, served, force: false).ConfigureAwait(false);
@@ -166,7 +166,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         for (HangDetector hangDetector = new(); !result.IsCompleted; )
         {
             await Task.WhenAny(result, Task.Delay(HangDetector.Interval, clock)).ConfigureAwait(false);
-            if (!result.IsCompleted && hangDetector.AddSample(ProcessGroup.ThreadStates(pid)))
+            if (!result.IsCompleted && hangDetector.AddSample(ProcessGroup.GetThreadStates(pid)))
                 return (null, "the process is frozen");
         }
 
@@ -189,13 +189,13 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     {
         if (file.Fault is { } fault)
         {
-            if (!_record.IsIncomplete)
+            if (!_record.HasMissingFiles)
                 context.Log($"VIPs prefer other nodes until this is fixed: {fault}");
-            _record.IsIncomplete = true;
+            _record.HasMissingFiles = true;
         }
-        else if (_record.IsIncomplete && file.Config is not null)
+        else if (_record.HasMissingFiles && file.Config is not null)
         {
-            _record.IsIncomplete = await ReloadAsync().ConfigureAwait(false) != OcfCode.Success;
+            _record.HasMissingFiles = await ReloadAsync().ConfigureAwait(false) != OcfCode.Success;
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     private int? FindSupervisor() =>
         _record.ProcessId is { } pid && IsSupervisor(pid)
             ? pid
-            : ProcessGroup.Leaders().Cast<int?>().FirstOrDefault(leader => IsSupervisor(leader!.Value));
+            : ProcessGroup.FindSessionLeaders().Cast<int?>().FirstOrDefault(leader => IsSupervisor(leader!.Value));
 
     /// <summary>Checks that the process id does not belong to another process by now.</summary>
     private bool IsSupervisor(int pid)

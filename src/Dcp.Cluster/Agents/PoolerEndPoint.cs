@@ -6,14 +6,14 @@ using Dcp.Server.Session;
 namespace Dcp.Cluster.Agents;
 
 /// <summary>The console of a host's own dcp on its Unix socket, where dcp's own user needs no password.</summary>
-/// <param name="socket">Path of the socket.</param>
-internal sealed class PoolerEndPoint(string socket)
+/// <param name="socketPath">Path of the socket.</param>
+internal sealed class PoolerEndPoint(string socketPath)
 {
-    /// <summary>Time for a connection to a database. Its host accepts it, however busy the database is.</summary>
+    /// <summary>Timeout for the TCP connect, which the host's kernel accepts however busy the database is.</summary>
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Time for the database's answer, for which it has to start a process. If a slow one counted as lost, addresses
+    /// Timeout for the database's response, which needs a new backend. If a slow database counted as lost, addresses
     /// would move away from it, and its transactions would be cut.
     /// </summary>
     private static readonly TimeSpan s_databaseTimeout = TimeSpan.FromSeconds(3);
@@ -22,8 +22,8 @@ internal sealed class PoolerEndPoint(string socket)
         Target.GetSocketPath(config.Pooler.UnixSocketDir, config.Pooler.ListenPort);
 
     /// <summary>
-    /// The dcp of this host: a running one listens on the address from its start, whatever the file contains now. Null
-    /// if neither is known.
+    /// Finds this host's console: at the socket recorded at dcp's start, or else at the configured one. Null if neither
+    /// is known.
     /// </summary>
     internal static PoolerEndPoint? FindLocal(AgentContext context, DcpConfig? config) =>
         (PoolerRecord.FindSocket(context.StateDirectory) ?? (config is null ? null : GetSocketPath(config))) is { } path
@@ -69,7 +69,7 @@ internal sealed class PoolerEndPoint(string socket)
         try
         {
             SimpleQuerySettings settings = new(
-                SimpleQuerySettings.CreateUnixEndPoint(socket),
+                SimpleQuerySettings.CreateUnixEndPoint(socketPath),
                 DcpConfig.ConsoleDatabase,
                 DcpConfig.ConsoleDatabase,
                 null,
@@ -94,8 +94,7 @@ internal sealed class PoolerEndPoint(string socket)
     }
 
     /// <summary>
-    /// One of the databases' targets answers like PostgreSQL. dcp asks it for encryption, which needs no login, and any
-    /// answer is sufficient.
+    /// Returns true if any database target responds to an SSLRequest, which needs no login.
     /// </summary>
     internal static async Task<bool> ReachesDatabaseAsync(DcpConfig config, TimeProvider clock)
     {
@@ -105,10 +104,10 @@ internal sealed class PoolerEndPoint(string socket)
         var probes = targets.Select(target => ProbeAsync(target, clock)).ToList();
         while (probes.Count > 0)
         {
-            var done = await Task.WhenAny(probes).ConfigureAwait(false);
-            if (await done.ConfigureAwait(false))
+            var completedProbe = await Task.WhenAny(probes).ConfigureAwait(false);
+            if (await completedProbe.ConfigureAwait(false))
                 return true;
-            probes.Remove(done);
+            probes.Remove(completedProbe);
         }
 
         return false;
@@ -124,26 +123,26 @@ internal sealed class PoolerEndPoint(string socket)
             using Socket connection = target.IsUnix
                 ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
                 : new(SocketType.Stream, ProtocolType.Tcp);
-            var connecting = target.IsUnix
+            var connectTask = target.IsUnix
                 ? connection.ConnectAsync(new UnixDomainSocketEndPoint(target.SocketPath))
                 : connection.ConnectAsync(target.Host, target.Port);
-            await WaitAsync(connecting, s_connectTimeout, SelectMode.SelectWrite).ConfigureAwait(false);
+            await WaitAsync(connectTask, s_connectTimeout, SelectMode.SelectWrite).ConfigureAwait(false);
             await connection.SendAsync(request).ConfigureAwait(false);
-            // Until the wait is over, the answer stays in the socket, where a later check can see it.
+            // Peek leaves the response in the socket, where Poll can see it after a timeout.
             var response = new byte[1];
-            var receiving = connection.ReceiveAsync(response, SocketFlags.Peek);
-            await WaitAsync(receiving, s_databaseTimeout, SelectMode.SelectRead).ConfigureAwait(false);
+            var receiveTask = connection.ReceiveAsync(response, SocketFlags.Peek);
+            await WaitAsync(receiveTask, s_databaseTimeout, SelectMode.SelectRead).ConfigureAwait(false);
             return await connection.ReceiveAsync(response).ConfigureAwait(false) == 1;
 
-            async Task WaitAsync(Task step, TimeSpan timeout, SelectMode done)
+            async Task WaitAsync(Task step, TimeSpan timeout, SelectMode readyMode)
             {
                 try
                 {
                     await step.WaitAsync(timeout, clock).ConfigureAwait(false);
                 }
-                catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, done))
+                catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, readyMode))
                 {
-                    // The database is not the late one: the kernel has its result, or has not been asked yet.
+                    // The socket is ready, so this process is late, not the database.
                     await step.WaitAsync(timeout, clock).ConfigureAwait(false);
                 }
             }

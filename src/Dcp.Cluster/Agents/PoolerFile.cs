@@ -26,7 +26,7 @@ internal sealed record PoolerFile
 
     /// <summary>The port for clients of floating addresses; 0 if dcp would only listen on a Unix socket.</summary>
     internal int Port =>
-        Config is { } config && config.Pooler.ListenAddr.Names.Any(IsReachable) ? config.Pooler.ListenPort : 0;
+        Config is { } config && config.Pooler.ListenAddr.Names.Any(IsNonLoopback) ? config.Pooler.ListenPort : 0;
 
     /// <param name="isForStart">Create the directory of dcp's socket, which is missing after each boot.</param>
     internal static PoolerFile Read(string path, bool isForStart)
@@ -35,7 +35,7 @@ internal sealed record PoolerFile
             ? WithSocketDirectory(() => ConfigLoader.Load(path))
             : ConfigLoader.Load(path);
         if (config is null)
-            return new PoolerFile { Path = path, Problem = Join(ProblemSeverity.Error) };
+            return new PoolerFile { Path = path, Problem = JoinProblems(ProblemSeverity.Error) };
         return config.Pooler.UnixSocketDir.Length == 0
             ? new PoolerFile
             {
@@ -46,10 +46,10 @@ internal sealed record PoolerFile
             {
                 Path = path,
                 Config = config,
-                Fault = Join(ProblemSeverity.Fault),
+                Fault = JoinProblems(ProblemSeverity.Fault),
             };
 
-        string? Join(ProblemSeverity severity) =>
+        string? JoinProblems(ProblemSeverity severity) =>
             problems.Where(problem => problem.Severity == severity).ToList() is { Count: > 0 } found
                 ? string.Join("; ", found)
                 : null;
@@ -92,6 +92,6 @@ internal sealed record PoolerFile
         return Convert.ToHexStringLower(hash.GetHashAndReset())[..DigestLength];
     }
 
-    private static bool IsReachable(string name) =>
+    private static bool IsNonLoopback(string name) =>
         name != "localhost" && !(IPAddress.TryParse(name, out var address) && IPAddress.IsLoopback(address));
 }

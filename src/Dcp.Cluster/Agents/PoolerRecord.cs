@@ -9,12 +9,12 @@ namespace Dcp.Cluster.Agents;
 /// </summary>
 internal sealed class PoolerRecord(string stateDirectory, string name)
 {
-    private const string Unresponsive = "silent";
-    private const string ConsoleSocket = "socket";
-    private const string Database = "database";
-    private const string Report = "report";
-    private const string ServedPort = "port";
-    private const string Incomplete = "incomplete";
+    private const string UnresponsiveFile = "silent";
+    private const string SocketFile = "socket";
+    private const string DatabaseFile = "database";
+    private const string ReportFile = "report";
+    private const string PortFile = "port";
+    private const string IncompleteFile = "incomplete";
 
     /// <param name="context">A clone has one instance per host, so its number is left out.</param>
     internal static PoolerRecord From(AgentContext context) =>
@@ -24,42 +24,42 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
     internal int? ProcessId =>
         int.TryParse(Read("pid"), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? pid : null;
 
-    /// <summary>The socket of its console; null if unknown.</summary>
-    internal string? Socket => Read(ConsoleSocket);
+    /// <summary>The path of dcp's console socket; null if unknown.</summary>
+    internal string? SocketPath => Read(SocketFile);
 
-    /// <summary>The last monitor got no answer, so a polite request to end is useless.</summary>
+    /// <summary>The last monitor got no answer, so a graceful shutdown is pointless.</summary>
     internal bool IsUnresponsive
     {
-        get => File.Exists(GetPath(Unresponsive));
-        set => WriteFlag(Unresponsive, value);
+        get => File.Exists(GetPath(UnresponsiveFile));
+        set => WriteFlag(UnresponsiveFile, value);
     }
 
     /// <summary>The last report about the database: 1 or 0, or null if there was none.</summary>
     internal string? DatabaseState
     {
-        get => Read(Database);
-        set => WriteValue(Database, value!);
+        get => Read(DatabaseFile);
+        set => WriteValue(DatabaseFile, value!);
     }
 
-    /// <summary>The other reports about this host.</summary>
+    /// <summary>The last reported port and configuration digest.</summary>
     internal string? LastReport
     {
-        get => Read(Report);
-        set => WriteValue(Report, value!);
+        get => Read(ReportFile);
+        set => WriteValue(ReportFile, value!);
     }
 
     /// <summary>The time since <see cref="LastReport"/> was set. The clock may have been set back since.</summary>
-    internal TimeSpan ReportAge(TimeProvider clock) =>
-        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(Report))).Duration();
+    internal TimeSpan GetReportAge(TimeProvider clock) =>
+        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(ReportFile))).Duration();
 
     /// <summary>
     /// Files that clients need were missing at the last check, such as the list of users. dcp may have been restarted
     /// since, and have no users.
     /// </summary>
-    internal bool IsIncomplete
+    internal bool HasMissingFiles
     {
-        get => File.Exists(GetPath(Incomplete));
-        set => WriteFlag(Incomplete, value);
+        get => File.Exists(GetPath(IncompleteFile));
+        set => WriteFlag(IncompleteFile, value);
     }
 
     /// <summary>
@@ -70,44 +70,56 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
         get =>
             // Earlier versions did not write the port, but the socket's name ends with it.
             int.TryParse(
-                Read(ServedPort) ?? Socket?.Split('.')[^1],
+                Read(PortFile) ?? SocketPath?.Split('.')[^1],
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
                 out var port
             )
                 ? port
                 : 0;
-        set => WriteValue(ServedPort, value.ToString(CultureInfo.InvariantCulture));
+        set => WriteValue(PortFile, value.ToString(CultureInfo.InvariantCulture));
     }
 
-    internal void Write(int pid, string socket)
+    internal void Write(int pid, string socketPath)
     {
-        WriteValue(ConsoleSocket, socket);
+        WriteValue(SocketFile, socketPath);
         WriteValue("pid", pid.ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Removes the record, because dcp is not running any more.</summary>
     internal void Delete()
     {
-        foreach (var kind in new[] { "pid", ConsoleSocket, Database, Unresponsive, Report, ServedPort, Incomplete })
-            WriteFlag(kind, false);
+        foreach (
+            var extension in new[]
+            {
+                "pid",
+                SocketFile,
+                DatabaseFile,
+                UnresponsiveFile,
+                ReportFile,
+                PortFile,
+                IncompleteFile,
+            }
+        )
+            WriteFlag(extension, false);
     }
 
     /// <summary>The console socket of the dcp that was started here; null if there is none.</summary>
     internal static string? FindSocket(string stateDirectory) =>
-        FindFiles(stateDirectory, ConsoleSocket).Select(ReadFile).FirstOrDefault(text => text is not null);
+        FindFiles(stateDirectory, SocketFile).Select(ReadFile).FirstOrDefault(text => text is not null);
 
     /// <summary>The last monitor of a dcp on this host got no answer.</summary>
-    internal static bool IsAnyUnresponsive(string stateDirectory) => FindFiles(stateDirectory, Unresponsive).Length > 0;
+    internal static bool IsAnyUnresponsive(string stateDirectory) =>
+        FindFiles(stateDirectory, UnresponsiveFile).Length > 0;
 
     /// <summary>At the last check, this host could not reach a database.</summary>
     internal static bool HasAnyLostDatabase(string stateDirectory) =>
-        FindFiles(stateDirectory, Database).Any(file => ReadFile(file) == "0");
+        FindFiles(stateDirectory, DatabaseFile).Any(file => ReadFile(file) == "0");
 
-    private static string[] FindFiles(string stateDirectory, string kind) =>
-        Directory.Exists(stateDirectory) ? Directory.GetFiles(stateDirectory, $"dcp-*.{kind}") : [];
+    private static string[] FindFiles(string stateDirectory, string extension) =>
+        Directory.Exists(stateDirectory) ? Directory.GetFiles(stateDirectory, $"dcp-*.{extension}") : [];
 
-    private string? Read(string kind) => ReadFile(GetPath(kind));
+    private string? Read(string extension) => ReadFile(GetPath(extension));
 
     /// <summary>Null without content. Another agent may remove the file at any time.</summary>
     private static string? ReadFile(string path)
@@ -126,12 +138,12 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
     /// Writes a value, if possible. A full disk only affects the record, not the running dcp. Without a record, the
     /// agent finds dcp in the list of processes.
     /// </summary>
-    private void WriteValue(string kind, string text)
+    private void WriteValue(string extension, string text)
     {
         try
         {
             Directory.CreateDirectory(stateDirectory);
-            File.WriteAllText(GetPath(kind), text);
+            File.WriteAllText(GetPath(extension), text);
         }
         catch (IOException)
         {
@@ -139,13 +151,13 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
         }
     }
 
-    private void WriteFlag(string kind, bool isSet)
+    private void WriteFlag(string extension, bool isSet)
     {
         if (isSet)
-            WriteValue(kind, "");
-        else if (File.Exists(GetPath(kind)))
-            File.Delete(GetPath(kind));
+            WriteValue(extension, "");
+        else if (File.Exists(GetPath(extension)))
+            File.Delete(GetPath(extension));
     }
 
-    private string GetPath(string kind) => Path.Combine(stateDirectory, $"dcp-{name}.{kind}");
+    private string GetPath(string extension) => Path.Combine(stateDirectory, $"dcp-{name}.{extension}");
 }

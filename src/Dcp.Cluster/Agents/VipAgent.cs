@@ -18,7 +18,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     // Long enough for a host under full load. An address is useless while its dcp still refuses clients.
     private static readonly TimeSpan s_acceptTimeout = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_drainMargin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(10);
 
     internal static string Metadata =>
@@ -58,7 +58,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     {
         if (!IPAddress.TryParse(context.GetString("ip"), out var address))
             return $"ip must be an IPv4 or IPv6 address, not '{context.GetString("ip")}'";
-        if (Prefix < 1 || Prefix > Networks.GetBitCount(address))
+        if (PrefixLength < 1 || PrefixLength > Networks.GetBitCount(address))
             return $"cidr_netmask must be from 1 to {Networks.GetBitCount(address)}, not '{context.GetString("cidr_netmask")}'";
         return context.GetDuration("drain", s_drainTimeout) is null
             ? $"drain must be a duration such as 10s, not '{context.GetString("drain")}'"
@@ -67,7 +67,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     private IPAddress Address => IPAddress.Parse(context.GetString("ip")!);
 
-    private int Prefix =>
+    private int PrefixLength =>
         context.GetString("cidr_netmask") is not { } text ? Networks.GetBitCount(Address)
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var prefix) ? prefix
         : 0;
@@ -79,7 +79,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
             if (ChooseInterface() is not { } device)
                 return context.Fail(
                     OcfCode.NotInstalled,
-                    $"no interface has an address in the subnet of {Address}/{Prefix}; specify one with nic"
+                    $"no interface has an address in the subnet of {Address}/{PrefixLength}; specify one with nic"
                 );
 
             // dcp has to accept clients of the address again before the first one arrives. A dcp that is only starting
@@ -90,17 +90,17 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                 { } problem
             )
                 return context.Fail(OcfCode.GenericError, $"dcp is not accepting clients on {Address}: {problem}");
-            var added = await RunIpAsync("add", device).ConfigureAwait(false);
-            if (!added.Ok)
-                return context.Fail(OcfCode.GenericError, added.ErrorMessage);
+            var addResult = await RunIpAsync("add", device).ConfigureAwait(false);
+            if (!addResult.Ok)
+                return context.Fail(OcfCode.GenericError, addResult.ErrorMessage);
         }
 
-        var current = FindCurrentInterface() ?? ChooseInterface()!;
+        var currentInterface = FindCurrentInterface() ?? ChooseInterface()!;
         for (var i = 0; i < AnnouncementCount; i++)
         {
             if (i > 0)
                 await Task.Delay(s_announceInterval, clock).ConfigureAwait(false);
-            AddressAnnouncer.Announce(current, Address);
+            AddressAnnouncer.Announce(currentInterface, Address);
         }
 
         return OcfCode.Success;
@@ -114,16 +114,19 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         // If no database can be reached, no transaction can end, and waiting would only extend the outage. The same
         // applies to a dcp that did not answer the last monitor. Otherwise the agent waits, because a slow dcp must not
         // lose its transactions.
-        var drain = PoolerRecord.HasAnyLostDatabase(context.StateDirectory)
+        var drainTimeout = PoolerRecord.HasAnyLostDatabase(context.StateDirectory)
             ? TimeSpan.Zero
             : context.GetDuration("drain", s_drainTimeout)!.Value;
         if (!PoolerRecord.IsAnyUnresponsive(context.StateDirectory))
-            await RunCommandAsync($"DRAIN \"{Address} {(long)drain.TotalMilliseconds}\"", drain + s_slack)
+            await RunCommandAsync(
+                    $"DRAIN \"{Address} {(long)drainTimeout.TotalMilliseconds}\"",
+                    drainTimeout + s_drainMargin
+                )
                 .ConfigureAwait(false);
-        var removed = await RunIpAsync("del", device).ConfigureAwait(false);
-        return removed.Ok || FindCurrentInterface() is null
+        var removeResult = await RunIpAsync("del", device).ConfigureAwait(false);
+        return removeResult.Ok || FindCurrentInterface() is null
             ? OcfCode.Success
-            : context.Fail(OcfCode.GenericError, removed.ErrorMessage);
+            : context.Fail(OcfCode.GenericError, removeResult.ErrorMessage);
     }
 
     internal int Monitor() => FindCurrentInterface() is null ? OcfCode.NotRunning : OcfCode.Success;
@@ -135,7 +138,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     private Task<ToolResult> RunIpAsync(string verb, string device)
     {
-        List<string> command = ["ip", "address", verb, $"{Address}/{Prefix}", "dev", device];
+        List<string> command = ["ip", "address", verb, $"{Address}/{PrefixLength}", "dev", device];
 
         // Without duplicate address detection, as Pacemaker guarantees that the address is unique. And never as the
         // source of this host's own connections, which would break when it moves. IPv4 does not need this, because the

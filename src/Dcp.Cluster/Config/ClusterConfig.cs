@@ -13,7 +13,7 @@ internal sealed record ClusterConfig
     public required IReadOnlyList<Vip> Vips { get; init; }
 
     /// <summary>The fence devices; empty for <c>fence = none</c> and <c>fence = watchdog</c>.</summary>
-    public required IReadOnlyList<FenceDevice> Fencing { get; init; }
+    public required IReadOnlyList<FenceDevice> FenceDevices { get; init; }
 
     /// <summary>Time after which a host without contact to the others resets itself; null if it does not.</summary>
     public int? WatchdogSeconds { get; init; }
@@ -25,7 +25,7 @@ internal sealed record ClusterConfig
     public required int DrainSeconds { get; init; }
 
     /// <summary>Time limit for powering a host off.</summary>
-    public int FencingSeconds { get; init; } = HostKind.Virtual.FencingSeconds;
+    public int FencingTimeoutSeconds { get; init; } = HostKind.Virtual.FencingTimeoutSeconds;
 
     /// <summary>dcp's listen_port.</summary>
     public int Port { get; init; }
@@ -36,10 +36,10 @@ internal sealed record ClusterConfig
         {
             Nodes = [.. Nodes.Select(node => node.Name)],
             Vips = Vips,
-            Fencing = Fencing,
+            FenceDevices = FenceDevices,
             WatchdogSeconds = WatchdogSeconds,
             PoolerFile = poolerFile,
-            FencingSeconds = FencingSeconds,
+            FencingTimeoutSeconds = FencingTimeoutSeconds,
             Port = Port,
             DrainSeconds = DrainSeconds,
         };

@@ -16,30 +16,30 @@ internal sealed class ClusterConfigReader
 
     /// <summary>The longest host name in Linux.</summary>
     private const int MaxNameLength = 64;
-    private const int DefaultDrain = 10;
-    private const string None = "none";
-    private const string ByWatchdog = "watchdog";
+    private const int DefaultDrainSeconds = 10;
+    private const string NoneValue = "none";
+    private const string WatchdogValue = "watchdog";
     private const int MinWatchdogSeconds = 5;
 
     private readonly ProblemList _problems = new();
     private readonly List<ClusterNode> _nodes = [];
     private readonly List<Vip> _vips = [];
-    private readonly List<(FenceDevice Device, Position At)> _fencing = [];
-    private Position _at;
-    private int _lines;
+    private readonly List<(FenceDevice Device, Position At)> _fenceDevices = [];
+    private Position _position;
+    private int _lastNodeId;
     private string? _name;
-    private HostKind _kind = HostKind.Virtual;
-    private int? _token;
-    private int _drain = DefaultDrain;
-    private bool _withoutFencing;
+    private HostKind _hostKind = HostKind.Virtual;
+    private int? _tokenTimeoutMs;
+    private int _drainSeconds = DefaultDrainSeconds;
+    private bool _isFencingDisabled;
     private bool _hasWatchdog;
     private (string Host, bool HasTls)? _quorumDevice;
-    private bool _withoutVips;
+    private bool _areVipsDisabled;
 
     /// <summary>The configuration is null exactly when there are problems.</summary>
     internal static (ClusterConfig? Config, IReadOnlyList<ConfigProblem> Problems) Read(DcpConfig config)
     {
-        ClusterConfigReader reader = new() { _at = new Position(config.Pooler.ConfFile ?? "", 0) };
+        ClusterConfigReader reader = new() { _position = new Position(config.Pooler.ConfFile ?? "", 0) };
         foreach (var entry in config.ClusterEntries)
             reader.Apply(entry);
         reader.CheckAll();
@@ -51,7 +51,7 @@ internal sealed class ClusterConfigReader
 
     private void Apply(IniEntry entry)
     {
-        _at = entry.At;
+        _position = entry.At;
         switch (entry.Name.Split(' '))
         {
             case ["name"]:
@@ -63,15 +63,15 @@ internal sealed class ClusterConfigReader
                 AddNode(node, entry.Value);
                 break;
             case ["vip"]:
-                if (entry.Value == None)
-                    _withoutVips = true;
+                if (entry.Value == NoneValue)
+                    _areVipsDisabled = true;
                 else
                     AddVip(entry.Value);
                 break;
             case ["fence"]:
-                if (entry.Value == None)
-                    _withoutFencing = true;
-                else if (entry.Value == ByWatchdog)
+                if (entry.Value == NoneValue)
+                    _isFencingDisabled = true;
+                else if (entry.Value == WatchdogValue)
                     _hasWatchdog = true;
                 else
                     AddError(
@@ -85,14 +85,14 @@ internal sealed class ClusterConfigReader
                 ApplyQuorumDevice(entry.Value);
                 break;
             case ["token"]:
-                if (ParseMilliseconds(entry.Value) is { } token and >= CorosyncTiming.MinToken and <= 60_000)
-                    _token = token;
+                if (ParseMilliseconds(entry.Value) is { } token and >= CorosyncTiming.MinTokenTimeoutMs and <= 60_000)
+                    _tokenTimeoutMs = token;
                 else
-                    AddError($"token must be from {CorosyncTiming.MinToken}ms to 60s, not '{entry.Value}'");
+                    AddError($"token must be from {CorosyncTiming.MinTokenTimeoutMs}ms to 60s, not '{entry.Value}'");
                 break;
             case ["hosts"]:
                 if (HostKind.All.FirstOrDefault(kind => kind.Name == entry.Value) is { } found)
-                    _kind = found;
+                    _hostKind = found;
                 else
                     AddError(
                         $"hosts must be one of {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, "
@@ -101,7 +101,7 @@ internal sealed class ClusterConfigReader
                 break;
             case ["drain"]:
                 if (ParseMilliseconds(entry.Value) is { } drain and <= 600_000)
-                    _drain = drain / 1000;
+                    _drainSeconds = drain / 1000;
                 else
                     AddError($"drain must be a duration such as 10s, not '{entry.Value}'");
                 break;
@@ -124,12 +124,12 @@ internal sealed class ClusterConfigReader
             AddError(
                 $"node {CheckResult.ToSingleLine(name)}: the name must be a host name (letters, digits, dots, hyphens)"
             );
-        _lines++;
+        _lastNodeId++;
         if (_nodes.Any(node => node.Name == name))
             AddError($"node {name} is listed twice");
 
         // The entry of a removed host. The ones after it keep their numbers, which identify them in Corosync.
-        if (value == None)
+        if (value == NoneValue)
             return;
         List<IPAddress> addresses = [];
         foreach (var word in value.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries))
@@ -144,7 +144,7 @@ internal sealed class ClusterConfigReader
             AddError($"node {name} needs one address, or two for redundant links");
         foreach (var address in addresses.Where(address => _nodes.Any(node => node.Addresses.Contains(address))))
             AddError($"node {name}: {address} belongs to another node");
-        _nodes.Add(new ClusterNode(name, _lines, addresses));
+        _nodes.Add(new ClusterNode(name, _lastNodeId, addresses));
     }
 
     private void AddVip(string value)
@@ -186,9 +186,9 @@ internal sealed class ClusterConfigReader
             AddError($"fence {node}: {error}");
         if (!agent.StartsWith("fence_", StringComparison.Ordinal) || agent.Contains('/', StringComparison.Ordinal))
             AddError($"fence {node}: the agent name must begin with fence_ and contain no slash, not '{agent}'");
-        if (_fencing.Any(entry => entry.Device.Node == node))
+        if (_fenceDevices.Any(entry => entry.Device.Node == node))
             AddError($"fence {node} is listed twice");
-        _fencing.Add((new FenceDevice(node, agent, pairs), at));
+        _fenceDevices.Add((new FenceDevice(node, agent, pairs), at));
     }
 
     private void ApplyQuorumDevice(string value)
@@ -235,32 +235,32 @@ internal sealed class ClusterConfigReader
             if (_nodes.Any(node => node.Addresses.Contains(vip.Address)))
                 AddError($"vip {vip.Address} is the address of a node");
             var isInNodeNetwork = _nodes.All(node =>
-                node.Addresses.Any(address => Networks.IsInNetwork(vip.Address, address, vip.Prefix))
+                node.Addresses.Any(address => Networks.IsInNetwork(vip.Address, address, vip.PrefixLength))
             );
             if (!isInNodeNetwork && vip.Interface is null)
                 AddError(
-                    $"vip {vip.Address}/{vip.Prefix}: not every node has an address in this subnet; if that is "
+                    $"vip {vip.Address}/{vip.PrefixLength}: not every node has an address in this subnet; if that is "
                         + "intended, add the interface name after the address"
                 );
         }
 
-        if (_vips.Count == 0 && !_withoutVips)
+        if (_vips.Count == 0 && !_areVipsDisabled)
             AddError(
                 "[cluster] has no vip; add 'vip = ADDRESS/PREFIX', or 'vip = none' if something else moves the "
                     + "address, as in a cloud"
             );
-        if (_vips.Count > 0 && _withoutVips)
+        if (_vips.Count > 0 && _areVipsDisabled)
             AddError("vip = none cannot be combined with other vip lines");
-        foreach (var (device, at) in _fencing.Where(entry => _nodes.All(node => node.Name != entry.Device.Node)))
+        foreach (var (device, at) in _fenceDevices.Where(entry => _nodes.All(node => node.Name != entry.Device.Node)))
             _problems.Error(at, $"fence {device.Node}: there is no such node");
-        if (_withoutFencing && (_fencing.Count > 0 || _hasWatchdog))
+        if (_isFencingDisabled && (_fenceDevices.Count > 0 || _hasWatchdog))
             AddError("fence = none cannot be combined with other fence lines");
-        if (_hasWatchdog && _fencing.Count > 0)
+        if (_hasWatchdog && _fenceDevices.Count > 0)
             AddError("fence = watchdog cannot be combined with fence devices; the devices are sufficient");
         CheckQuorumDevice();
         foreach (
             var node in _nodes.Where(node =>
-                !_withoutFencing && !_hasWatchdog && _fencing.All(entry => entry.Device.Node != node.Name)
+                !_isFencingDisabled && !_hasWatchdog && _fenceDevices.All(entry => entry.Device.Node != node.Name)
             )
         )
         {
@@ -274,29 +274,32 @@ internal sealed class ClusterConfigReader
 
     private ClusterConfig Build(int port)
     {
-        var token = _token ?? _kind.Token;
+        var tokenTimeoutMs = _tokenTimeoutMs ?? _hostKind.TokenTimeoutMs;
         var device = _quorumDevice is { } given
-            ? new QuorumDevice(given.Host, given.HasTls, Math.Max(QuorumDevice.MinTimeout, token))
+            ? new QuorumDevice(given.Host, given.HasTls, Math.Max(QuorumDevice.MinTimeoutMs, tokenTimeoutMs))
             : null;
 
         // The watchdog must not reset a host that has only paused, or that waits for the quorum device.
-        var watchdog = Math.Max(MinWatchdogSeconds, Math.Max(token * 3 / 2, (device?.SyncTimeout ?? 0) * 4 / 3) / 1000);
+        var watchdogSeconds = Math.Max(
+            MinWatchdogSeconds,
+            Math.Max(tokenTimeoutMs * 3 / 2, (device?.SyncTimeoutMs ?? 0) * 4 / 3) / 1000
+        );
         return new ClusterConfig
         {
             QuorumDevice = device,
-            WatchdogSeconds = _hasWatchdog ? watchdog : null,
+            WatchdogSeconds = _hasWatchdog ? watchdogSeconds : null,
             Name = _name!,
             Nodes = _nodes,
             Vips = _vips,
-            Fencing = [.. _fencing.Select(entry => entry.Device)],
-            Timing = CorosyncTiming.For(_nodes.Count, token),
-            FencingSeconds = _kind.FencingSeconds,
+            FenceDevices = [.. _fenceDevices.Select(entry => entry.Device)],
+            Timing = CorosyncTiming.For(_nodes.Count, tokenTimeoutMs),
+            FencingTimeoutSeconds = _hostKind.FencingTimeoutSeconds,
             Port = port,
-            DrainSeconds = _drain,
+            DrainSeconds = _drainSeconds,
         };
     }
 
-    private void AddError(string text) => _problems.Error(_at, text);
+    private void AddError(string text) => _problems.Error(_position, text);
 
     /// <summary>A number without a unit is in milliseconds, as in Corosync.</summary>
     private static int? ParseMilliseconds(string text)

@@ -46,21 +46,21 @@ internal static class FenceMetadata
             throw new ClusterException($"cannot parse the metadata of {device.Agent}", e);
         }
 
-        List<string> known = [.. parameters.Select(parameter => (string?)parameter.Attribute("name") ?? "")];
+        List<string> knownNames = [.. parameters.Select(parameter => (string?)parameter.Attribute("name") ?? "")];
         foreach (var (key, _) in device.Parameters)
         {
-            if (!known.Contains(key) && !key.StartsWith(PacemakerPrefix, StringComparison.Ordinal))
-                return $"{device.Agent} has no parameter '{key}'; valid parameters: {string.Join(", ", known.Order())}";
+            if (!knownNames.Contains(key) && !key.StartsWith(PacemakerPrefix, StringComparison.Ordinal))
+                return $"{device.Agent} has no parameter '{key}'; valid parameters: {string.Join(", ", knownNames.Order())}";
         }
 
-        var given = device.Parameters.Select(pair => pair.Key).Concat(s_suppliedParameters).ToHashSet();
+        var givenNames = device.Parameters.Select(pair => pair.Key).Concat(s_suppliedParameters).ToHashSet();
         var missing = parameters
             .Where(parameter =>
                 (string?)parameter.Attribute("required") == "1"
                 && parameter.Element("content")?.Attribute("default") is null
             )
             .Select(parameter => (string)parameter.Attribute("name")!)
-            .FirstOrDefault(name => !given.Contains(name));
+            .FirstOrDefault(name => !givenNames.Contains(name));
         return missing is null ? null : $"{device.Agent} requires parameter '{missing}'";
     }
 }

@@ -29,9 +29,9 @@ internal static class CorosyncConf
                 transport: knet
                 crypto_cipher: aes256
                 crypto_hash: sha256
-                token: {{timing.Token}}
+                token: {{timing.TokenTimeoutMs}}
                 token_coefficient: 0
-                consensus: {{timing.Consensus}}
+                consensus: {{timing.ConsensusTimeoutMs}}
             }
             quorum {
                 provider: corosync_votequorum
@@ -56,8 +56,8 @@ internal static class CorosyncConf
                 device {
                     model: net
                     votes: 1
-                    timeout: {{device.Timeout}}
-                    sync_timeout: {{device.SyncTimeout}}
+                    timeout: {{device.TimeoutMs}}
+                    sync_timeout: {{device.SyncTimeoutMs}}
                     net {
                         host: {{device.Host}}
                         algorithm: ffsplit

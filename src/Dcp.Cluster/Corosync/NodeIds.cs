@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Dcp.Cluster.Corosync;
 
 /// <summary>
-/// The nodes of any corosync.conf. A host keeps its number for the life of the cluster, because with another number it
-/// would be another host for the others.
+/// Reads the node ids from a corosync.conf. A host must keep its id for the life of the cluster, because the other
+/// hosts identify it by that id.
 /// </summary>
 internal static class NodeIds
 {
@@ -30,13 +30,13 @@ internal static class NodeIds
     }
 
     /// <summary>The reason why hosts cannot change from one file to the other; null if they can.</summary>
-    internal static string? ValidateChange(string before, string after)
+    internal static string? ValidateChange(string oldConf, string newConf)
     {
-        var old = Parse(before);
-        foreach (var (name, number) in Parse(after).OrderBy(node => node.Value))
+        var oldIds = Parse(oldConf);
+        foreach (var (name, number) in Parse(newConf).OrderBy(node => node.Value))
         {
-            if (old.TryGetValue(name, out var known) && known != number)
-                return $"the node ID of {name} would change from {known} to {number}. Keep the order of the nodes in "
+            if (oldIds.TryGetValue(name, out var oldId) && oldId != number)
+                return $"the node ID of {name} would change from {oldId} to {number}. Keep the order of the nodes in "
                     + "[cluster]: add new nodes last, and replace a removed node's line with 'node NAME = none'";
         }
 

@@ -40,14 +40,14 @@ internal sealed class ClusterSectionChange(ClusterConfig cluster)
             throw new ClusterInputException(conflict);
         var current = NodeIds.Parse(conf).Keys.ToList();
         var desired = cluster.Nodes.Select(node => node.Name).ToList();
-        await MemberChange.RequireOffAsync(current.Except(desired)).ConfigureAwait(false);
+        await MemberChange.RequireOfflineAsync(current.Except(desired)).ConfigureAwait(false);
 
         // A node that is away gets dcp's files when it returns, but it needs Corosync's configuration to return.
         if (ChangesCorosync && current.Intersect(desired).Except(nodes).ToList() is { Count: > 0 } away)
             throw new ClusterInputException(
                 $"this change of [cluster] needs all nodes, but {string.Join(", ", away)} is offline"
             );
-        foreach (var device in cluster.Fencing)
+        foreach (var device in cluster.FenceDevices)
             await FenceMetadata.CheckAsync(device).ConfigureAwait(false);
         await Watchdog.CheckAsync(bundle, isRunning: true).ConfigureAwait(false);
         ClusterDaemons.CheckQuorumDevice(bundle);

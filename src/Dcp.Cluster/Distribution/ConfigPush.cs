@@ -73,12 +73,12 @@ internal sealed class ConfigPush(Action<string> print, bool force, bool isDryRun
     private async Task ConnectAsync(CancellationToken cancellation)
     {
         var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-        if (!view.Quorum || view.Coordinator is null)
+        if (!view.HasQuorum || view.Coordinator is null)
             throw new ClusterException("the cluster has no quorum or no coordinator; see 'dcp cluster status'");
         _self = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
         _current = await ConfigVersion.ReadAsync().ConfigureAwait(false);
         _channel = new SyncChannel();
-        string[] online = [.. view.Nodes.Where(node => node.Online).Select(node => node.Name)];
+        string[] online = [.. view.Nodes.Where(node => node.IsOnline).Select(node => node.Name)];
 
         // A helper that is only starting misses a request.
         await Polling.UntilAsync(HaveAllAnsweredAsync, s_describeTimeout, cancellation).ConfigureAwait(false);
@@ -225,7 +225,7 @@ internal sealed class ConfigPush(Action<string> print, bool force, bool isDryRun
                 {
                     // In maintenance mode, no monitor runs that would update the reports.
                     var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-                    if (view.Maintenance)
+                    if (view.IsInMaintenance)
                         return true;
                     var isCurrent = view
                         .Nodes.Where(node => view.RunsPooler(node.Name))

@@ -106,7 +106,7 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
 
     private static async Task ReloadAsync()
     {
-        if (ManagedPooler.Find() is not { Socket: { } socket })
+        if (ManagedPooler.Find() is not { SocketPath: { } socket })
             return;
         var problem = await new PoolerEndPoint(socket)
             .RunCommandAsync("RELOAD", s_reloadTimeout, ignoreNotRunning: true)

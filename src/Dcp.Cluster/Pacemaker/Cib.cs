@@ -12,9 +12,9 @@ namespace Dcp.Cluster.Pacemaker;
 internal static class Cib
 {
     // An address prefers, in this order: a host that serves its clients, one that reaches a database, its present host,
-    // and one without another address. These scores only add, because Pacemaker uses no host with a score below 0. If
-    // all hosts lacked the same thing, the address would be on none.
-    private const string ServesScore = "20000";
+    // and one without another address. These scores only add, because Pacemaker uses no host with a score below 0. With
+    // penalties, a fault common to all hosts would leave the address on none.
+    private const string ServingHostScore = "20000";
     private const string DatabaseScore = "10000";
     private const string StickinessScore = "100";
     private const string SpreadScore = "-50";
@@ -28,7 +28,7 @@ internal static class Cib
         ["no-quorum-policy"] = ["stop"],
         ["dc-deadtime"] = ["1s", "200ms"],
         ["cluster-recheck-interval"] = ["60s"],
-        ["stonith-timeout"] = ["20s", .. HostKind.All.Select(kind => $"{kind.FencingSeconds}s")],
+        ["stonith-timeout"] = ["20s", .. HostKind.All.Select(kind => $"{kind.FencingTimeoutSeconds}s")],
         ["resource-stickiness"] = [StickinessScore],
         ["migration-threshold"] = ["3"],
         ["failure-timeout"] = ["60s"],
@@ -37,14 +37,14 @@ internal static class Cib
     internal static bool IsManagedValue(string option, string value) =>
         !s_managedValues.TryGetValue(option, out var values) || values.Contains(value);
 
-    private static readonly (string, string)[] s_defaults =
+    private static readonly (string, string)[] s_resourceDefaults =
     [
         ("resource-stickiness", StickinessScore),
         ("migration-threshold", "3"),
         ("failure-timeout", "60s"),
     ];
 
-    private static readonly string[] s_fencingTimeouts = ["pcmk_reboot_timeout", "pcmk_off_timeout"];
+    private static readonly string[] s_fencingTimeoutOptions = ["pcmk_reboot_timeout", "pcmk_off_timeout"];
 
     /// <summary>Pacemaker ends at once if this option is set and SBD is not running.</summary>
     internal const string WatchdogOption = "stonith-watchdog-timeout";
@@ -52,10 +52,10 @@ internal static class Cib
     private const string HostArgument = "pcmk_host_argument";
 
     /// <summary>
-    /// A complete CIB for a new cluster. Pacemaker upgrades the feature set. One that is newer than the daemon would
-    /// end it, and so would an unknown schema, so everything here is valid with the oldest one.
+    /// A complete CIB for a new cluster. It uses the oldest feature set and schema, because Pacemaker upgrades old ones
+    /// but exits on ones it does not know.
     /// </summary>
-    internal static XElement Document(ClusterModel model) =>
+    internal static XElement CreateDocument(ClusterModel model) =>
         Markup.Element(
             $"""
             <cib crm_feature_set="3.0.0" validate-with="pacemaker-3.0" admin_epoch="0" epoch="1" num_updates="0">
@@ -65,7 +65,10 @@ internal static class Cib
                     {Resources(model)}
                     {Constraints(model)}
                     <rsc_defaults>
-                        <meta_attributes id="dcp-defaults">{Pairs("dcp-defaults", s_defaults)}</meta_attributes>
+                        <meta_attributes id="dcp-defaults">{NvPairs(
+                "dcp-defaults",
+                s_resourceDefaults
+            )}</meta_attributes>
                     </rsc_defaults>
                 </configuration>
             </cib>
@@ -76,12 +79,12 @@ internal static class Cib
     {
         List<(string Name, string Value)> options =
         [
-            ("stonith-enabled", model.Fencing.Count > 0 || model.WatchdogSeconds is not null ? "true" : "false"),
+            ("stonith-enabled", model.FenceDevices.Count > 0 || model.WatchdogSeconds is not null ? "true" : "false"),
             ("no-quorum-policy", "stop"),
             // Time for which a starting host waits for the others' coordinator before it elects one.
             ("dc-deadtime", model.CoordinatorWait),
             ("cluster-recheck-interval", "60s"),
-            ("stonith-timeout", $"{model.FencingSeconds}s"),
+            ("stonith-timeout", $"{model.FencingTimeoutSeconds}s"),
         ];
         // Twice the watchdog's own time, because it may have been reset at the last moment, and a host may be slow.
         if (model.WatchdogSeconds is { } watchdog)
@@ -89,13 +92,13 @@ internal static class Cib
         return Markup.Element(
             $"""
             <crm_config>
-                <cluster_property_set id="dcp-options">{Pairs("dcp-options", options)}</cluster_property_set>
+                <cluster_property_set id="dcp-options">{NvPairs("dcp-options", options)}</cluster_property_set>
             </crm_config>
             """
         );
     }
 
-    /// <summary>The value from <see cref="Options"/>; null if there is none.</summary>
+    /// <summary>Reads the watchdog timeout that <see cref="Options"/> wrote; null if there is none.</summary>
     internal static int? ReadWatchdogSeconds(XElement cib) =>
         cib.Descendants("nvpair").FirstOrDefault(pair => (string?)pair.Attribute("name") == WatchdogOption) is { } pair
             ? int.Parse(pair.Attribute("value")!.Value.TrimEnd('s'), CultureInfo.InvariantCulture) / 2
@@ -105,37 +108,37 @@ internal static class Cib
         Markup.Element(
             $"""
             <resources>
-                <clone id="{ResourceNames.Clone}">
-                    <meta_attributes id="{ResourceNames.Clone}-meta">
-                        {Pairs(ResourceNames.Clone, [("interleave", "true")])}
+                <clone id="{ResourceNames.PoolerClone}">
+                    <meta_attributes id="{ResourceNames.PoolerClone}-meta">
+                        {NvPairs(ResourceNames.PoolerClone, [("interleave", "true")])}
                     </meta_attributes>
-                    {Pooler(model)}
+                    {PoolerResource(model)}
                 </clone>
-                {model.Vips.Select((vip, index) => Address(model, vip, index))}
-                {model.Fencing.Select(device => Fence(device, model.FencingSeconds))}
+                {model.Vips.Select((vip, index) => VipResource(model, vip, index))}
+                {model.FenceDevices.Select(device => FenceResource(device, model.FencingTimeoutSeconds))}
             </resources>
             """
         );
 
-    private static XElement Pooler(ClusterModel model) =>
+    private static XElement PoolerResource(ClusterModel model) =>
         Primitive(
             ResourceNames.Pooler,
             "pooler",
             [("config", model.PoolerFile)],
             [
-                ("monitor", $"{model.MonitorSeconds}s", "20s"),
+                ("monitor", $"{model.MonitorIntervalSeconds}s", "20s"),
                 ("start", "0s", "60s"),
                 ("stop", "0s", "60s"),
                 ("reload", "0s", "60s"),
             ]
         );
 
-    private static XElement Address(ClusterModel model, Vip vip, int index)
+    private static XElement VipResource(ClusterModel model, Vip vip, int index)
     {
         List<(string, string)> parameters =
         [
             ("ip", vip.Address.ToString()),
-            ("cidr_netmask", vip.Prefix.ToString(CultureInfo.InvariantCulture)),
+            ("cidr_netmask", vip.PrefixLength.ToString(CultureInfo.InvariantCulture)),
             ("config", model.PoolerFile),
             ("drain", $"{model.DrainSeconds}s"),
         ];
@@ -149,7 +152,7 @@ internal static class Cib
         );
     }
 
-    private static XElement Fence(FenceDevice device, int seconds)
+    private static XElement FenceResource(FenceDevice device, int seconds)
     {
         var name = ResourceNames.Fence(device.Node);
         List<(string, string)> parameters =
@@ -162,11 +165,13 @@ internal static class Cib
         if (IsSet("plug") && !IsSet(HostArgument))
             parameters.Add((HostArgument, "plug"));
         // Time for which Pacemaker waits for the agent. By default, the limit for any other command would apply.
-        parameters.AddRange(s_fencingTimeouts.Where(limit => !IsSet(limit)).Select(limit => (limit, $"{seconds}s")));
+        parameters.AddRange(
+            s_fencingTimeoutOptions.Where(limit => !IsSet(limit)).Select(limit => (limit, $"{seconds}s"))
+        );
         return Markup.Element(
             $"""
             <primitive id="{name}" class="stonith" type="{device.Agent}">
-                <instance_attributes id="{name}-params">{Pairs(name, parameters)}</instance_attributes>
+                <instance_attributes id="{name}-params">{NvPairs(name, parameters)}</instance_attributes>
                 <operations>{Operation(name, ("monitor", "60s", "60s"))}</operations>
             </primitive>
             """
@@ -184,7 +189,7 @@ internal static class Cib
         Markup.Element(
             $"""
             <primitive id="{name}" class="ocf" provider="{ResourceNames.Provider}" type="{type}">
-                <instance_attributes id="{name}-params">{Pairs(name, parameters)}</instance_attributes>
+                <instance_attributes id="{name}-params">{NvPairs(name, parameters)}</instance_attributes>
                 <operations>{operations.Select(operation => Operation(name, operation))}</operations>
             </primitive>
             """
@@ -202,7 +207,7 @@ internal static class Cib
         new(
             "constraints",
             model.Vips.SelectMany((_, index) => VipConstraints(index, model.Port)),
-            model.Fencing.Select(device => BanConstraint(ResourceNames.Fence(device.Node), device.Node))
+            model.FenceDevices.Select(device => BanConstraint(ResourceNames.Fence(device.Node), device.Node))
         );
 
     private static IEnumerable<XElement> VipConstraints(int index, int port)
@@ -213,16 +218,16 @@ internal static class Cib
         var constraints = Markup.Element(
             $"""
             <constraints>
-                <rsc_colocation id="{name}-with-pooler" rsc="{name}" with-rsc="{ResourceNames.Clone}" score="INFINITY"/>
-                <rsc_order id="{name}-after-pooler" first="{ResourceNames.Clone}" then="{name}" kind="Optional"/>
+                <rsc_colocation id="{name}-with-pooler" rsc="{name}" with-rsc="{ResourceNames.PoolerClone}" score="INFINITY"/>
+                <rsc_order id="{name}-after-pooler" first="{ResourceNames.PoolerClone}" then="{name}" kind="Optional"/>
                 <rsc_location id="{name}-needs-database" rsc="{name}">
                     <rule id="{name}-needs-database-rule" score="{DatabaseScore}" boolean-op="or">
-                        <expression id="{name}-needs-database-high" attribute="{ResourceNames.DatabaseAttribute}"
+                        <expression id="{name}-needs-database-high" attribute="{ResourceNames.ReachabilityAttribute}"
                             operation="gte" type="number" value="1"/>
                     </rule>
                 </rsc_location>
                 <rsc_location id="{name}-needs-port" rsc="{name}">
-                    <rule id="{name}-needs-port-rule" score="{ServesScore}" boolean-op="or">
+                    <rule id="{name}-needs-port-rule" score="{ServingHostScore}" boolean-op="or">
                         <expression id="{name}-needs-port-unset" attribute="{ResourceNames.PortAttribute}"
                             operation="not_defined"/>
                         <expression id="{name}-needs-port-same" attribute="{ResourceNames.PortAttribute}"
@@ -255,7 +260,7 @@ internal static class Cib
             """
         );
 
-    private static IEnumerable<XElement> Pairs(string owner, IEnumerable<(string Name, string Value)> pairs) =>
+    private static IEnumerable<XElement> NvPairs(string owner, IEnumerable<(string Name, string Value)> pairs) =>
         pairs.Select(pair =>
             Markup.Element($"""<nvpair id="{owner}-{pair.Name}" name="{pair.Name}" value="{pair.Value}"/>""")
         );

@@ -18,7 +18,8 @@ internal sealed class ClusterDiagnosis
         _hasWatchdog = hasWatchdog;
     }
 
-    private IEnumerable<NodeView> Online => _view.Nodes.Where(node => node is { Online: true, IsStarting: false });
+    private IEnumerable<NodeView> OnlineNodes =>
+        _view.Nodes.Where(node => node is { IsOnline: true, IsStarting: false });
 
     /// <param name="quorum">Corosync's state on this host; null if it does not answer.</param>
     /// <param name="hasWatchdog">Hosts reset themselves when they have lost contact to the others.</param>
@@ -31,7 +32,7 @@ internal sealed class ClusterDiagnosis
     )
     {
         ClusterDiagnosis diagnosis = new(view, quorum, hasWatchdog);
-        if (view.Coordinator is null && view.Quorum)
+        if (view.Coordinator is null && view.HasQuorum)
         {
             diagnosis.Add(
                 ClusterFinding.Quorum,
@@ -41,7 +42,7 @@ internal sealed class ClusterDiagnosis
             return diagnosis._findings;
         }
 
-        if (isNew && !view.Quorum)
+        if (isNew && !view.HasQuorum)
         {
             diagnosis.Add(
                 ClusterFinding.Quorum,
@@ -69,9 +70,9 @@ internal sealed class ClusterDiagnosis
 
     private void CheckQuorum()
     {
-        if (_view.Quorum)
+        if (_view.HasQuorum)
         {
-            if (_quorum is { LacksDevice: true })
+            if (_quorum is { LacksDeviceVote: true })
                 Add(
                     ClusterFinding.Quorum,
                     "the quorum device is not responding: one more node failure will stop all service",
@@ -92,8 +93,8 @@ internal sealed class ClusterDiagnosis
             Add(
                 ClusterFinding.Quorum,
                 _quorum is { } votes
-                    ? $"no quorum, so no resources are running: {votes.Votes} of {votes.Expected} "
-                        + $"{(votes.HasDevice ? "votes" : "nodes")} present, {votes.Needed} needed"
+                    ? $"no quorum, so no resources are running: {votes.Votes} of {votes.ExpectedVotes} "
+                        + $"{(votes.HasDevice ? "votes" : "nodes")} present, {votes.RequiredVotes} needed"
                     : "no quorum, so no resources are running",
                 "start the other nodes, or repair the network between them: corosync-cfgtool -s"
             );
@@ -101,10 +102,10 @@ internal sealed class ClusterDiagnosis
 
     private void CheckLostHosts()
     {
-        foreach (var node in _view.Nodes.Where(node => !node.Online || node.Unclean))
+        foreach (var node in _view.Nodes.Where(node => !node.IsOnline || node.IsUnclean))
         {
             // Confirming a node as off is dangerous. It achieves nothing without quorum, or while fencing may succeed.
-            if (node.Unclean && _view is { Fencing: true, Quorum: true })
+            if (node.IsUnclean && _view is { IsFencingEnabled: true, HasQuorum: true })
                 Add(
                     ClusterFinding.Fencing,
                     $"{node.Name} is unclean (lost but not fenced): its VIPs cannot fail over",
@@ -120,9 +121,9 @@ internal sealed class ClusterDiagnosis
                 );
         }
 
-        foreach (var node in _view.Nodes.Where(node => node is { Online: true, IsStarting: true, Unclean: false }))
+        foreach (var node in _view.Nodes.Where(node => node is { IsOnline: true, IsStarting: true, IsUnclean: false }))
             Add(ClusterFinding.Node, $"{node.Name} is starting", "dcp cluster status");
-        foreach (var node in Online.Where(node => node.IsStandby))
+        foreach (var node in OnlineNodes.Where(node => node.IsStandby))
             Add(
                 ClusterFinding.Node,
                 $"{node.Name} is in standby and runs no resources",
@@ -134,7 +135,7 @@ internal sealed class ClusterDiagnosis
     {
         if (_view.Resources.Count == 0)
             Add(ClusterFinding.Vip, "the cluster has no resources", "dcp cluster apply BUNDLE");
-        foreach (var vip in _view.Resources.Where(found => found is { IsVip: true, Active: false }))
+        foreach (var vip in _view.Resources.Where(resource => resource is { IsVip: true, IsActive: false }))
         {
             if (vip.IsDisabled)
                 Add(
@@ -142,7 +143,7 @@ internal sealed class ClusterDiagnosis
                     $"{vip.Name} is disabled, so no node runs it",
                     $"crm_resource --resource {vip.Name} --meta --set-parameter target-role --parameter-value Started"
                 );
-            else if (_view.Quorum)
+            else if (_view.HasQuorum)
                 Add(
                     ClusterFinding.Vip,
                     $"{vip.Name} is stopped{DescribeFailure(vip.Name, null)}",
@@ -153,10 +154,10 @@ internal sealed class ClusterDiagnosis
 
     private void CheckPoolers()
     {
-        foreach (var node in Online.Where(node => !node.IsStandby))
+        foreach (var node in OnlineNodes.Where(node => !node.IsStandby))
         {
             var isRunning = _view.RunsPooler(node.Name);
-            if (!isRunning && _view.Resources.Any(found => found.IsPooler) && _view.Quorum)
+            if (!isRunning && _view.Resources.Any(resource => resource.IsPooler) && _view.HasQuorum)
                 Add(
                     ClusterFinding.Node,
                     $"dcp is not running on {node.Name}{DescribeFailure(ResourceNames.Pooler, node.Name)}",
@@ -173,7 +174,7 @@ internal sealed class ClusterDiagnosis
 
     private void CheckFencing()
     {
-        if (!_view.Fencing)
+        if (!_view.IsFencingEnabled)
         {
             Add(
                 ClusterFinding.Fencing,
@@ -187,17 +188,17 @@ internal sealed class ClusterDiagnosis
         foreach (var node in _view.Nodes)
         {
             var device = ResourceNames.Fence(node.Name);
-            var others = _view.Resources.Any(found =>
-                found is { IsFencing: true, Active: true } && !found.IsManagedByDcp
+            var hasOtherFenceDevice = _view.Resources.Any(resource =>
+                resource is { IsFenceDevice: true, IsActive: true } && !resource.IsManagedByDcp
             );
 
-            // If all others are lost, there is no host left to run it.
+            // If all other hosts are lost, none is left to run the fence device.
             if (
                 !_hasWatchdog
                 && _view.FindHost(device) is null
-                && !others
-                && Online.Any(other => other.Name != node.Name)
-                && _view.Quorum
+                && !hasOtherFenceDevice
+                && OnlineNodes.Any(other => other.Name != node.Name)
+                && _view.HasQuorum
             )
                 Add(
                     ClusterFinding.Fencing,
@@ -217,7 +218,9 @@ internal sealed class ClusterDiagnosis
     /// <summary>Reports problems of resources that an administrator has added.</summary>
     private void CheckOtherResources()
     {
-        foreach (var failed in _view.Resources.Where(found => found is { Failed: true, IsManagedByDcp: false }))
+        foreach (
+            var failed in _view.Resources.Where(resource => resource is { HasFailed: true, IsManagedByDcp: false })
+        )
             Add(
                 ClusterFinding.Other,
                 $"{failed.Name} has failed{DescribeFailure(failed.Name, null)}",
@@ -227,7 +230,7 @@ internal sealed class ClusterDiagnosis
 
     private void CheckSettings()
     {
-        if (_view.Maintenance)
+        if (_view.IsInMaintenance)
             Add(
                 ClusterFinding.Other,
                 "maintenance mode: resources are not monitored, moved or restarted",
@@ -238,6 +241,6 @@ internal sealed class ClusterDiagnosis
     private string DescribeFailure(string resource, string? node) =>
         _view.Failures.LastOrDefault(failure => failure.Resource == resource && (node is null || failure.Node == node))
             is { } found
-            ? $" ({found.Task} on {found.Node}: {found.Reason})"
+            ? $" ({found.Operation} on {found.Node}: {found.Reason})"
             : "";
 }

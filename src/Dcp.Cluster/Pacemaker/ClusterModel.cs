@@ -8,7 +8,7 @@ internal sealed record ClusterModel
     public required IReadOnlyList<Vip> Vips { get; init; }
 
     /// <summary>The fence devices. Without any, two hosts may both use the same address.</summary>
-    public required IReadOnlyList<FenceDevice> Fencing { get; init; }
+    public required IReadOnlyList<FenceDevice> FenceDevices { get; init; }
 
     /// <summary>Time after which a lost host has reset itself; null if it does not.</summary>
     public int? WatchdogSeconds { get; init; }
@@ -23,10 +23,10 @@ internal sealed record ClusterModel
     public int DrainSeconds { get; init; } = 10;
 
     /// <summary>Time limit for powering a host off.</summary>
-    public int FencingSeconds { get; init; } = HostKind.Virtual.FencingSeconds;
+    public int FencingTimeoutSeconds { get; init; } = HostKind.Virtual.FencingTimeoutSeconds;
 
     /// <summary>Interval of checks of a host's dcp, in seconds.</summary>
-    public int MonitorSeconds { get; init; } = 1;
+    public int MonitorIntervalSeconds { get; init; } = 1;
 
     /// <summary>
     /// Time for which a starting host waits for the others' coordinator before it has one elected, in Pacemaker's

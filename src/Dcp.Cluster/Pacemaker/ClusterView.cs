@@ -7,9 +7,9 @@ namespace Dcp.Cluster.Pacemaker;
 /// <summary>The state of a cluster according to <c>crm_mon --output-as=xml</c>.</summary>
 internal sealed record ClusterView
 {
-    private const string Program = "/usr/sbin/crm_mon";
+    private const string CrmMonPath = "/usr/sbin/crm_mon";
 
-    public required bool Quorum { get; init; }
+    public required bool HasQuorum { get; init; }
 
     /// <summary>The host that makes the decisions, or null while none is elected.</summary>
     public string? Coordinator { get; init; }
@@ -18,9 +18,9 @@ internal sealed record ClusterView
 
     public required IReadOnlyList<ResourceView> Resources { get; init; }
 
-    public bool Maintenance { get; init; }
+    public bool IsInMaintenance { get; init; }
 
-    public bool Fencing { get; init; }
+    public bool IsFencingEnabled { get; init; }
 
     /// <summary>The failures, the oldest first.</summary>
     public IReadOnlyList<FailureView> Failures { get; init; } = [];
@@ -32,26 +32,27 @@ internal sealed record ClusterView
 
     /// <summary>The host that runs a resource; null if there is none or the resource is changing.</summary>
     internal string? FindHost(string resource) =>
-        Resources.FirstOrDefault(found => found.Name == resource && found is { Active: true, IsSettled: true })?.Node;
+        Resources.FirstOrDefault(found => found.Name == resource && found is { IsActive: true, IsSettled: true })?.Node;
 
     internal bool RunsPooler(string node) =>
-        Resources.Any(found => found is { IsPooler: true, Active: true, Failed: false } && found.Node == node);
+        Resources.Any(found => found is { IsPooler: true, IsActive: true, HasFailed: false } && found.Node == node);
 
     /// <summary>The node could take a VIP, and its clients could log in.</summary>
     internal bool CanServe(string node) =>
-        RunsPooler(node) && Nodes.Any(found => found.Name == node && found is { IsStandby: false, Port: not "0" });
+        RunsPooler(node)
+        && Nodes.Any(found => found.Name == node && found is { IsStandby: false, PortAttribute: not "0" });
 
-    internal IReadOnlyList<string> GetAddresses(string node) =>
+    internal IReadOnlyList<string> GetVipNames(string node) =>
         [
             .. from found in Resources
-            where found is { IsVip: true, Active: true } && found.Node == node
+            where found is { IsVip: true, IsActive: true } && found.Node == node
             select found.Name,
         ];
 
     /// <summary>The state according to this host; null if Pacemaker is missing here, or does not answer.</summary>
     internal static async Task<ClusterView?> FindAsync(CancellationToken cancellation)
     {
-        if (!File.Exists(Program))
+        if (!File.Exists(CrmMonPath))
             return null;
         if (
             !Environment.IsPrivilegedProcess
@@ -62,7 +63,7 @@ internal sealed record ClusterView
         {
             return Parse(
                 await ExternalTool
-                    .GetOutputAsync([Program, "--output-as=xml", "-A", "-1"], cancellation)
+                    .GetOutputAsync([CrmMonPath, "--output-as=xml", "-A", "-1"], cancellation)
                     .ConfigureAwait(false)
             );
         }
@@ -78,16 +79,16 @@ internal sealed record ClusterView
         try
         {
             var root = XDocument.Parse(xml).Root!;
-            var dc = root.Element("summary")?.Element("current_dc");
+            var coordinator = root.Element("summary")?.Element("current_dc");
             var options = root.Element("summary")?.Element("cluster_options");
             var attributes = root.Element("node_attributes")?.Elements("node").ToList() ?? [];
             return new ClusterView
             {
-                Quorum = GetFlag(dc, "with_quorum"),
-                Coordinator = GetFlag(dc, "present") ? (string?)dc!.Attribute("name") : null,
-                Maintenance = GetFlag(options, "maintenance-mode"),
+                HasQuorum = GetFlag(coordinator, "with_quorum"),
+                Coordinator = GetFlag(coordinator, "present") ? (string?)coordinator!.Attribute("name") : null,
+                IsInMaintenance = GetFlag(options, "maintenance-mode"),
                 // The name since Pacemaker 3.0.2, and the earlier one.
-                Fencing = GetFlag(options, "fencing-enabled") || GetFlag(options, "stonith-enabled"),
+                IsFencingEnabled = GetFlag(options, "fencing-enabled") || GetFlag(options, "stonith-enabled"),
                 Nodes = [.. root.Elements("nodes").Elements("node").Select(node => ParseNode(node, attributes))],
                 Resources = [.. root.Elements("resources").Descendants("resource").Select(ParseResource)],
                 Failures = [.. root.Elements("failures").Elements("failure").Select(ParseFailure)],
@@ -118,11 +119,11 @@ internal sealed record ClusterView
             name,
             GetFlag(node, "online"),
             GetFlag(node, "unclean"),
-            Value(ResourceNames.DatabaseAttribute)
+            Value(ResourceNames.ReachabilityAttribute)
         )
         {
-            Port = Value(ResourceNames.PortAttribute),
-            ConfigDigest = Value(ResourceNames.FilesAttribute),
+            PortAttribute = Value(ResourceNames.PortAttribute),
+            ConfigDigest = Value(ResourceNames.ConfigDigestAttribute),
             Report = Value(ResourceNames.ServedAttribute) is { } report ? NodeReport.Parse(report) : null,
             IsStarting = GetFlag(node, "pending"),
             IsStandby = GetFlag(node, "standby"),
@@ -151,7 +152,7 @@ internal sealed record ClusterView
     }
 
     /// <summary>The time, in a format that sorts correctly as text.</summary>
-    private static string GetCompletedTime(XElement fencing) => (string?)fencing.Attribute("completed") ?? "";
+    private static string GetCompletedTime(XElement fenceEvent) => (string?)fenceEvent.Attribute("completed") ?? "";
 
     private static ResourceView ParseResource(XElement resource) =>
         new(
@@ -168,7 +169,7 @@ internal sealed record ClusterView
         )
         {
             IsDisabled = (string?)resource.Attribute("target_role") == "Stopped",
-            IsFencing = GetAgent(resource).StartsWith("stonith:", StringComparison.Ordinal),
+            IsFenceDevice = GetAgent(resource).StartsWith("stonith:", StringComparison.Ordinal),
             IsVip = GetAgent(resource) == $"ocf:{ResourceNames.Provider}:vip",
         };
 

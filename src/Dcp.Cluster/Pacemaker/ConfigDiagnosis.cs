@@ -15,14 +15,16 @@ internal static class ConfigDiagnosis
     internal static IEnumerable<ClusterFinding> Analyze(ClusterView view)
     {
         // A node keeps its last report after its dcp has stopped.
-        var nodes = view.Nodes.Where(node => node is { Online: true, IsStarting: false } && view.RunsPooler(node.Name));
+        var nodes = view.Nodes.Where(node =>
+            node is { IsOnline: true, IsStarting: false } && view.RunsPooler(node.Name)
+        );
         return nodes.SelectMany(CheckNode).Concat(Compare([.. nodes]));
     }
 
     private static IEnumerable<ClusterFinding> CheckNode(NodeView node)
     {
         var (name, report) = (node.Name, node.Report ?? new NodeReport());
-        if (node.ConfigDigest == HostReporter.Unusable)
+        if (node.ConfigDigest == HostReporter.InvalidConfigDigest)
             yield return Finding(
                 $"dcp's configuration on {name} is invalid: dcp keeps running, but would fail to restart",
                 $"on {name}: {CheckCommand}"
@@ -37,7 +39,7 @@ internal static class ConfigDiagnosis
                 $"no user can log in on {name}",
                 $"add the users to auth_file on any node, then there: {PushCommand}"
             );
-        else if (node.Port == "0")
+        else if (node.PortAttribute == "0")
             yield return Finding($"dcp on {name} is not ready to serve clients", $"on {name}: {CheckCommand}");
         if (report.NeedsReload.Count > 0)
             yield return Finding(
@@ -56,7 +58,10 @@ internal static class ConfigDiagnosis
     private static IEnumerable<ClusterFinding> Compare(List<NodeView> nodes)
     {
         var awaitsRestart = nodes.SelectMany(node => node.Report?.NeedsRestart ?? []).ToList();
-        if (awaitsRestart.Count == 0 && Describe(nodes, node => node.Port is "0" ? null : node.Port) is { } ports)
+        if (
+            awaitsRestart.Count == 0
+            && Describe(nodes, node => node.PortAttribute is "0" ? null : node.PortAttribute) is { } ports
+        )
             yield return Finding(
                 $"dcp listens on different ports: {ports}",
                 $"on the node with the old port: {RestartCommand}"
@@ -65,7 +70,9 @@ internal static class ConfigDiagnosis
         {
             // An older dcp reports only one digest of its files on disk, and does not take part in a push.
             if (
-                Describe(nodes, node => node.ConfigDigest is HostReporter.Unusable ? null : node.ConfigDigest) is
+                Describe(nodes, node =>
+                    node.ConfigDigest is HostReporter.InvalidConfigDigest ? null : node.ConfigDigest
+                ) is
                 { } files
             )
                 yield return Finding(

@@ -14,7 +14,7 @@ internal static class FencedNodes
     /// A lost host is "unclean" until fencing has succeeded. Without fencing or quorum, none ever counts as off.
     /// </summary>
     internal static IReadOnlyCollection<string> From(ClusterView view) =>
-        view is { Fencing: true, Quorum: true }
-            ? [.. view.Nodes.Where(node => node is { Online: false, Unclean: false }).Select(node => node.Name)]
+        view is { IsFencingEnabled: true, HasQuorum: true }
+            ? [.. view.Nodes.Where(node => node is { IsOnline: false, IsUnclean: false }).Select(node => node.Name)]
             : [];
 }

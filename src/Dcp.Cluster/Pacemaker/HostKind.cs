@@ -1,11 +1,11 @@
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>
-/// The times for a kind of host: how long it may be silent, and how long powering it off may take. A long silence
+/// The times for a kind of host: how long it may be silent, and how long powering it off may take. A long timeout
 /// extends outages, while a short one powers off hosts that have only paused.
 /// </summary>
-/// <param name="Token">Time until a silent host counts as lost, in milliseconds.</param>
-internal sealed record HostKind(string Name, int Token, int FencingSeconds)
+/// <param name="TokenTimeoutMs">Time until a silent host counts as lost, in milliseconds.</param>
+internal sealed record HostKind(string Name, int TokenTimeoutMs, int FencingTimeoutSeconds)
 {
     /// <summary>Physical hosts do not pause, and their management boards answer within seconds.</summary>
     internal static readonly HostKind Metal = new("metal", 1000, 60);

@@ -1,13 +1,13 @@
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>A host according to Pacemaker.</summary>
-/// <param name="Unclean">The host is lost, and perhaps still running.</param>
-/// <param name="Database">1 if its dcp reaches a database, 0 if not, null if unknown.</param>
-internal sealed record NodeView(string Name, bool Online, bool Unclean, string? Database)
+/// <param name="IsUnclean">The host is lost, and perhaps still running.</param>
+/// <param name="DatabaseAttribute">1 if its dcp reaches a database, 0 if not, null if unknown.</param>
+internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, string? DatabaseAttribute)
 {
     /// <summary>Its dcp reaches a database; null if unknown.</summary>
     internal bool? ReachesDatabase =>
-        Database switch
+        DatabaseAttribute switch
         {
             "1" => true,
             "0" => false,
@@ -15,7 +15,7 @@ internal sealed record NodeView(string Name, bool Online, bool Unclean, string? 
         };
 
     /// <summary>The port of its dcp; 0 if it could not serve clients completely.</summary>
-    internal string? Port { get; init; }
+    internal string? PortAttribute { get; init; }
 
     /// <summary>A digest that is equal on hosts whose dcp has the same files.</summary>
     internal string? ConfigDigest { get; init; }

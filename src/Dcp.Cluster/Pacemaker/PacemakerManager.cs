@@ -36,14 +36,14 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
     internal ClusterManagerState From(ClusterView view) =>
         new(
             view.Coordinator,
-            view.Quorum,
-            view.Fencing,
-            view.Maintenance,
+            view.HasQuorum,
+            view.IsFencingEnabled,
+            view.IsInMaintenance,
             [
                 .. view.Nodes.Select(node => new ManagedNode(
                     node.Name,
-                    node.Unclean ? "unclean"
-                        : node.Online ? "online"
+                    node.IsUnclean ? "unclean"
+                        : node.IsOnline ? "online"
                         : "offline",
                     node.ReachesDatabase
                 )),
@@ -55,19 +55,19 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
         view.Resources.FirstOrDefault(found => found.Name == name) switch
         {
             null => new ManagedAddress(name, address, null, "not configured in Pacemaker"),
-            { Failed: true } failed => new ManagedAddress(
+            { HasFailed: true } failed => new ManagedAddress(
                 name,
                 address,
                 view.FindHost(name),
                 failed.Node is { } node ? $"failed on {node}" : "failed"
             ),
-            { IsSettled: false, Pending: { } pending } => new ManagedAddress(
+            { IsSettled: false, PendingAction: { } pending } => new ManagedAddress(
                 name,
                 address,
                 null,
                 pending.ToLowerInvariant()
             ),
-            { Active: false } => new ManagedAddress(name, address, null, "not running on any node"),
+            { IsActive: false } => new ManagedAddress(name, address, null, "not running on any node"),
             _ => new ManagedAddress(name, address, view.FindHost(name), ""),
         };
 }

@@ -6,12 +6,12 @@ namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>Corosync's votes, as this host counts them.</summary>
 /// <param name="WaitsForAll">There is no quorum because this host has not seen all others since its start.</param>
-internal sealed partial record QuorumView(int Votes, int Expected, int Needed, bool WaitsForAll)
+internal sealed partial record QuorumView(int Votes, int ExpectedVotes, int RequiredVotes, bool WaitsForAll)
 {
     internal bool HasDevice { get; init; }
 
     /// <summary>The quorum device does not vote for this part of the cluster.</summary>
-    internal bool LacksDevice { get; init; }
+    internal bool LacksDeviceVote { get; init; }
 
     /// <summary>Null if Corosync does not answer here.</summary>
     internal static async Task<QuorumView?> ReadAsync()
@@ -39,7 +39,7 @@ internal sealed partial record QuorumView(int Votes, int Expected, int Needed, b
         return new QuorumView(votes, expected, needed, waitsForAll && !isQuorate && votes >= needed)
         {
             HasDevice = DevicePattern().IsMatch(text),
-            LacksDevice = DevicePattern().Match(text).Groups["missing"].Success,
+            LacksDeviceVote = DevicePattern().Match(text).Groups["missing"].Success,
         };
 
         int? Number(string name) =>

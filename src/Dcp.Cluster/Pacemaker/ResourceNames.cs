@@ -8,10 +8,10 @@ internal static partial class ResourceNames
 {
     internal const string Provider = "dcp";
     internal const string Pooler = "pooler";
-    internal const string Clone = "pooler-clone";
+    internal const string PoolerClone = "pooler-clone";
 
     /// <summary>Node attribute: 1 while the host's dcp reaches a database.</summary>
-    internal const string DatabaseAttribute = "dcp-database";
+    internal const string ReachabilityAttribute = "dcp-database";
 
     /// <summary>
     /// Node attribute: the port at which the host's dcp serves clients of an address; 0 when it cannot.
@@ -19,7 +19,7 @@ internal static partial class ResourceNames
     internal const string PortAttribute = "dcp-port";
 
     /// <summary>Node attribute: a digest of dcp's files, to compare hosts by.</summary>
-    internal const string FilesAttribute = "dcp-files";
+    internal const string ConfigDigestAttribute = "dcp-files";
 
     /// <summary>Node attribute: the node's <see cref="NodeReport"/>.</summary>
     internal const string ServedAttribute = "dcp-served";

@@ -1,13 +1,13 @@
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>A resource, or one instance of a clone, according to Pacemaker.</summary>
-/// <param name="Pending">The pending action, or null.</param>
-internal sealed record ResourceView(string Name, string? Node, bool Active, bool Failed, string? Pending)
+/// <param name="PendingAction">The pending action, or null.</param>
+internal sealed record ResourceView(string Name, string? Node, bool IsActive, bool HasFailed, string? PendingAction)
 {
     /// <summary>An administrator has disabled the resource.</summary>
     internal bool IsDisabled { get; init; }
 
-    internal bool IsFencing { get; init; }
+    internal bool IsFenceDevice { get; init; }
 
     internal bool IsVip { get; init; }
 
@@ -16,8 +16,8 @@ internal sealed record ResourceView(string Name, string? Node, bool Active, bool
 
     /// <summary>dcp has written the resource, according to its name.</summary>
     internal bool IsManagedByDcp =>
-        IsVip || IsPooler || (IsFencing && Name.StartsWith(ResourceNames.Fence(""), StringComparison.Ordinal));
+        IsVip || IsPooler || (IsFenceDevice && Name.StartsWith(ResourceNames.Fence(""), StringComparison.Ordinal));
 
     /// <summary>There is no pending action except a check.</summary>
-    internal bool IsSettled => Pending is null or "Monitoring";
+    internal bool IsSettled => PendingAction is null or "Monitoring";
 }

@@ -6,4 +6,4 @@ namespace Dcp.Cluster.Pacemaker;
 /// A floating address with the length of its network's prefix, and the interface it is put on (null: the one in its
 /// network).
 /// </summary>
-internal sealed record Vip(IPAddress Address, int Prefix, string? Interface = null);
+internal sealed record Vip(IPAddress Address, int PrefixLength, string? Interface = null);

@@ -28,14 +28,14 @@ internal static class ExternalTool
             RedirectStandardError = true,
         };
         using var process = Start(info);
-        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timer.CancelAfter(timeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeoutSource.CancelAfter(timeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(timer.Token);
-            var error = process.StandardError.ReadToEndAsync(timer.Token);
+            var output = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
+            var error = process.StandardError.ReadToEndAsync(timeoutSource.Token);
             process.StandardInput.Close();
-            await process.WaitForExitAsync(timer.Token).ConfigureAwait(false);
+            await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
             return new ToolResult(
                 process.ExitCode,
                 await output.ConfigureAwait(false),
@@ -46,12 +46,12 @@ internal static class ExternalTool
         {
             process.Kill(entireProcessTree: true);
             cancellation.ThrowIfCancellationRequested();
-            return new ToolResult(ToolResult.TimedOut, "", "");
+            return new ToolResult(ToolResult.TimeoutExitCode, "", "");
         }
     }
 
     /// <summary>Runs a program, and returns its output.</summary>
-    /// <exception cref="ClusterException">The program has failed. The message is its own.</exception>
+    /// <exception cref="ClusterException">The program has failed. The message has its error output.</exception>
     internal static async Task<string> GetOutputAsync(
         IReadOnlyList<string> command,
         CancellationToken cancellation = default
@@ -64,11 +64,11 @@ internal static class ExternalTool
     }
 
     /// <summary>Runs a program whose exit code means yes or no.</summary>
-    /// <exception cref="ClusterException">There is no answer in time, which is not a no.</exception>
+    /// <exception cref="ClusterException">The program has timed out, so the result is unknown.</exception>
     internal static async Task<bool> SucceedsAsync(IReadOnlyList<string> command, TimeSpan? timeout = null)
     {
         var result = await RunAsync(command, timeout ?? DefaultTimeout).ConfigureAwait(false);
-        return result.ExitCode == ToolResult.TimedOut
+        return result.ExitCode == ToolResult.TimeoutExitCode
             ? throw new ClusterException($"{string.Join(' ', command)}: {result.ErrorMessage}")
             : result.Ok;
     }

@@ -3,7 +3,7 @@ using System.Xml.Linq;
 
 namespace Dcp.Cluster.Processes;
 
-/// <summary>XML as it is written in Pacemaker's manuals.</summary>
+/// <summary>Builds XML elements from interpolated strings.</summary>
 internal static class Markup
 {
     /// <summary>Reads an element. Values in the text are escaped, and elements among them become part of it.</summary>
@@ -17,7 +17,7 @@ internal static class Markup
         {
             XElement element => element.ToString(),
             IEnumerable<XElement> elements => string.Concat(elements),
-            // A whole attribute, because only there tabs and quotes are escaped.
+            // Escapes the value as an attribute, so that tabs and quotes are escaped too.
             _ => new XAttribute("a", value ?? "").ToString()[3..^1],
         };
 }

@@ -7,9 +7,9 @@ internal static class Polling
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// Repeats a step that undoes another one until it succeeds: a cluster must not stay as it is only for a moment.
+    /// Retries a cleanup step until it succeeds, so that the cluster is not left in a temporary state.
     /// </summary>
-    /// <exception cref="ClusterException">It still fails after a minute.</exception>
+    /// <exception cref="ClusterException">The step still fails after a minute.</exception>
     internal static Task RetryAsync(Func<Task> step) =>
         UntilAsync(
             async () =>
@@ -41,7 +41,7 @@ internal static class Polling
             }
             catch (ClusterException) when (!isLast)
             {
-                // It is starting or busy.
+                // The daemon is starting or busy.
             }
             if (isLast)
                 return false;

@@ -9,19 +9,20 @@ namespace Dcp.Cluster.Processes;
 internal static class ProcessGroup
 {
     /// <summary>A process of the group is still running. Zombies do not count, because they may stay forever.</summary>
-    internal static bool IsAlive(int group) => Members(group).Any();
+    internal static bool IsAlive(int group) => FindMemberPaths(group).Any();
 
     /// <summary>The process itself is still running, even if it has not started its group yet.</summary>
     internal static bool HasLeader(int group) => ReadStatFields($"/proc/{group}") is [not ("Z" or "X"), ..];
 
     /// <summary>The process's real user is root.</summary>
-    internal static bool IsRoot(int process) =>
-        File.ReadLines($"/proc/{process}/status").Any(line => line.StartsWith("Uid:\t0\t", StringComparison.Ordinal));
+    internal static bool IsRoot(int procPath) =>
+        File.ReadLines($"/proc/{procPath}/status").Any(line => line.StartsWith("Uid:\t0\t", StringComparison.Ordinal));
 
     /// <summary>The state of every thread of the group, one letter each (proc_pid_stat(5)).</summary>
-    internal static string ThreadStates(int group) => string.Concat(Members(group).SelectMany(Threads));
+    internal static string GetThreadStates(int group) =>
+        string.Concat(FindMemberPaths(group).SelectMany(ReadThreadStates));
 
-    private static IEnumerable<string> Members(int group)
+    private static IEnumerable<string> FindMemberPaths(int group)
     {
         var groupId = group.ToString(CultureInfo.InvariantCulture);
         return Directory
@@ -30,11 +31,11 @@ internal static class ProcessGroup
             .Where(path => IsMember(path, groupId));
     }
 
-    private static IEnumerable<string> Threads(string process)
+    private static IEnumerable<string> ReadThreadStates(string procPath)
     {
         try
         {
-            return [.. Directory.GetDirectories($"{process}/task").Select(thread => ReadStatFields(thread)?[0] ?? "")];
+            return [.. Directory.GetDirectories($"{procPath}/task").Select(thread => ReadStatFields(thread)?[0] ?? "")];
         }
         catch (IOException)
         {
@@ -43,7 +44,7 @@ internal static class ProcessGroup
     }
 
     /// <summary>The processes that have started a session of their own, as a daemon does.</summary>
-    internal static IEnumerable<int> Leaders() =>
+    internal static IEnumerable<int> FindSessionLeaders() =>
         Directory
             .EnumerateDirectories("/proc")
             .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out var pid) ? pid : 0)
@@ -56,18 +57,18 @@ internal static class ProcessGroup
 
     private static bool EqualsNumber(string text, int number) => text == number.ToString(CultureInfo.InvariantCulture);
 
-    private static bool IsMember(string process, string group) =>
-        ReadStatFields(process) is { } fields && fields[2] == group && fields[0] is not ("Z" or "X");
+    private static bool IsMember(string procPath, string group) =>
+        ReadStatFields(procPath) is { } fields && fields[2] == group && fields[0] is not ("Z" or "X");
 
     /// <summary>
     /// The fields after the name in parentheses, which may contain anything: state, parent, group, session. Null if the
     /// process has ended.
     /// </summary>
-    private static string[]? ReadStatFields(string process)
+    private static string[]? ReadStatFields(string procPath)
     {
         try
         {
-            var stat = File.ReadAllText($"{process}/stat");
+            var stat = File.ReadAllText($"{procPath}/stat");
             return stat[(stat.LastIndexOf(')') + 2)..].Split(' ', 5);
         }
         catch (IOException)

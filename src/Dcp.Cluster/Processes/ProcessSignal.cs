@@ -15,9 +15,9 @@ internal static partial class ProcessSignal
     /// <summary>
     /// Sends a signal to a process, or to a group if the number is negative. No error if it has already ended.
     /// </summary>
-    internal static void Send(int process, int signal) => _ = SendSignal(process, signal);
+    internal static void Send(int pid, int signal) => _ = SendSignal(pid, signal);
 
     [LibraryImport("libc", EntryPoint = "kill")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SendSignal(int process, int signal);
+    private static partial int SendSignal(int pid, int signal);
 }

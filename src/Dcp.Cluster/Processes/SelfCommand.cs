@@ -13,7 +13,8 @@ internal static class SelfCommand
     internal static IReadOnlyList<string> Arguments { get; } = Find();
 
     /// <summary>
-    /// The same with the path that this process was called with, so that the new process has the same name.
+    /// The same arguments, but with the path that this process was called with, so that the new process has the same
+    /// name.
     /// </summary>
     internal static IReadOnlyList<string> ArgumentsAsInvoked { get; } =
         Arguments is [var program] ? [ProgramName.GetInvokedPath(program)] : Arguments;
@@ -30,14 +31,14 @@ internal static class SelfCommand
     }
 
     /// <summary>A shell script that runs this program with these words and the script's own arguments.</summary>
-    internal static string CreateExecScript(params string[] words) => Write("exec ", words);
+    internal static string CreateExecScript(params string[] words) => CreateScript("exec ", words);
 
     /// <summary>
     /// The beginning of a shell script that calls this program with these words, and continues with its exit code.
     /// </summary>
-    internal static string CreateCallScript(params string[] words) => Write("", words);
+    internal static string CreateCallScript(params string[] words) => CreateScript("", words);
 
-    private static string Write(string prefix, string[] words)
+    private static string CreateScript(string prefix, string[] words)
     {
         StringBuilder text = new("#!/bin/sh\n");
 

@@ -5,13 +5,13 @@ namespace Dcp.Cluster.Processes;
 /// </summary>
 internal sealed record ToolResult(int ExitCode, string Output, string Error)
 {
-    internal const int TimedOut = -1;
+    internal const int TimeoutExitCode = -1;
 
     internal bool Ok => ExitCode == 0;
 
     /// <summary>The last line that it wrote to stderr, or to stdout, or else its exit code.</summary>
     internal string ErrorMessage =>
-        ExitCode == TimedOut ? "timed out" : LastLine(Error) ?? LastLine(Output) ?? $"exit code {ExitCode}";
+        ExitCode == TimeoutExitCode ? "timed out" : LastLine(Error) ?? LastLine(Output) ?? $"exit code {ExitCode}";
 
     private static string? LastLine(string text) =>
         text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();

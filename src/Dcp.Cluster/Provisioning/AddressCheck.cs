@@ -18,36 +18,37 @@ internal static class AddressCheck
     /// found.</exception>
     internal static async Task<bool> CheckAsync(ClusterBundle bundle, bool isMember)
     {
-        var isServed = false;
+        var isInUse = false;
         foreach (var (address, prefix, nic) in ReadAddresses(bundle))
         {
             if (
                 !isMember
-                && Networks.FindInterface(found => found.Address.Equals(address), includeLoopback: true) is { } own
+                && Networks.FindInterface(found => found.Address.Equals(address), includeLoopback: true)
+                    is { } localInterface
             )
                 throw new ClusterInputException(
-                    $"{address} is already configured on {own}, outside Pacemaker; "
-                        + $"remove it with 'ip address del {address}/{prefix} dev {own}'"
+                    $"{address} is already configured on {localInterface}, outside Pacemaker; "
+                        + $"remove it with 'ip address del {address}/{prefix} dev {localInterface}'"
                 );
-            isServed |= await CheckOwnersAsync(bundle, address, ChooseInterface(address, prefix, nic))
+            isInUse |= await CheckOwnersAsync(bundle, address, ChooseInterface(address, prefix, nic))
                 .ConfigureAwait(false);
         }
 
-        return isServed;
+        return isInUse;
     }
 
     private static async Task<bool> CheckOwnersAsync(ClusterBundle bundle, IPAddress address, string device)
     {
-        var owners = await Neighbours.FindOwnersAsync(device, address).ConfigureAwait(false);
-        if (owners.Count == 0)
+        var ownerMacs = await Neighbours.FindOwnersAsync(device, address).ConfigureAwait(false);
+        if (ownerMacs.Count == 0)
             return false;
 
         // A running member has the address rightly. The hardware addresses of members are found with their own IP
         // addresses.
-        HashSet<string> members = [];
+        HashSet<string> memberMacs = [];
         foreach (var member in bundle.Members.SelectMany(member => member.Addresses).Select(IPAddress.Parse))
-            members.UnionWith(await Neighbours.FindOwnersAsync(device, member).ConfigureAwait(false));
-        if (owners.FirstOrDefault(owner => !members.Contains(owner)) is { } foreignOwner)
+            memberMacs.UnionWith(await Neighbours.FindOwnersAsync(device, member).ConfigureAwait(false));
+        if (ownerMacs.FirstOrDefault(owner => !memberMacs.Contains(owner)) is { } foreignOwner)
             throw new ClusterInputException(
                 $"{address} is in use by {FormatHardwareAddress(foreignOwner)}, which is not a cluster node (interface {device})"
             );
@@ -83,6 +84,6 @@ internal static class AddressCheck
             values.GetValueOrDefault("nic")
         );
 
-    private static string FormatHardwareAddress(string hardware) =>
-        string.Join(':', hardware.Chunk(2).Select(pair => new string(pair)));
+    private static string FormatHardwareAddress(string macAddress) =>
+        string.Join(':', macAddress.Chunk(2).Select(pair => new string(pair)));
 }

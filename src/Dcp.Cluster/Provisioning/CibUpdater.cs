@@ -13,7 +13,7 @@ internal static class CibUpdater
 {
     /// <summary>The creation time of the last bundle that changed Pacemaker's configuration.</summary>
     private const string AppliedProperty = "dcp-applied";
-    private const string RemovedDevice = "removed fence-";
+    private const string RemovedFencePrefix = "removed fence-";
 
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(30);
 
@@ -50,24 +50,24 @@ internal static class CibUpdater
         var configuration = XElement.Parse(
             await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
         );
-        var changed = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
+        var changes = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
         var appliedAt = ClusterProperty.Find(configuration, AppliedProperty);
         var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");
         var isOlder = string.CompareOrdinal(createdAt, appliedAt) < 0;
-        if (changed.Count > 0 && isOlder && !force)
+        if (changes.Count > 0 && isOlder && !force)
             throw new ClusterInputException(
-                $"the cluster has changed since this bundle was made, and it would undo that ({string.Join(", ", changed)}). "
+                $"the cluster has changed since this bundle was made, and it would undo that ({string.Join(", ", changes)}). "
                     + "Run 'dcp cluster init' for a current one, or use --force"
             );
         await MemberChange
-            .RequireOffAsync(
-                changed
-                    .Where(line => line.StartsWith(RemovedDevice, StringComparison.Ordinal))
-                    .Select(line => line[RemovedDevice.Length..])
+            .RequireOfflineAsync(
+                changes
+                    .Where(line => line.StartsWith(RemovedFencePrefix, StringComparison.Ordinal))
+                    .Select(line => line[RemovedFencePrefix.Length..])
             )
             .ConfigureAwait(false);
-        if (changed.Count == 0)
-            return changed;
+        if (changes.Count == 0)
+            return changes;
         var xml = configuration.ToString(SaveOptions.DisableFormatting);
         var result = await ExternalTool
             .RunAsync(["cibadmin", "--replace", "--scope", "configuration", "--xml-text", xml], s_responseTimeout)
@@ -77,41 +77,41 @@ internal static class CibUpdater
         if (!result.Ok)
             throw new ClusterException($"cibadmin --replace: {result.ErrorMessage}");
         await ClusterProperty.TryReplaceAsync(AppliedProperty, appliedAt, createdAt).ConfigureAwait(false);
-        return changed;
+        return changes;
     }
 
     /// <summary>Changes <paramref name="configuration"/> to the wanted one, and returns the differences.</summary>
     internal static IReadOnlyList<string> Reconcile(XElement configuration, XElement desired)
     {
-        List<string> changed = [];
+        List<string> changes = [];
         foreach (var section in desired.Elements())
         {
             if (configuration.Element(section.Name) is null)
                 configuration.Add(new XElement(section.Name));
-            changed.AddRange(ReconcileSection(configuration.Element(section.Name)!, section));
+            changes.AddRange(ReconcileSection(configuration.Element(section.Name)!, section));
         }
 
-        return changed;
+        return changes;
     }
 
     private static List<string> ReconcileSection(XElement current, XElement desired)
     {
-        List<string> changed = [];
+        List<string> changes = [];
         foreach (var element in desired.Elements())
         {
-            var before = current.Elements().FirstOrDefault(found => GetId(found) == GetId(element));
-            if (before is null)
+            var existing = current.Elements().FirstOrDefault(found => GetId(found) == GetId(element));
+            if (existing is null)
             {
                 current.Add(element);
-                changed.Add($"added {GetId(element)}");
+                changes.Add($"added {GetId(element)}");
             }
             else if (
-                OperatorOverrides.Merge(before, element) is var kept
-                && !XNode.DeepEquals(Normalize(before), Normalize(kept))
+                OperatorOverrides.Merge(existing, element) is var merged
+                && !XNode.DeepEquals(Normalize(existing), Normalize(merged))
             )
             {
-                before.ReplaceWith(kept);
-                changed.Add($"changed {GetId(element)}");
+                existing.ReplaceWith(merged);
+                changes.Add($"changed {GetId(element)}");
             }
         }
 
@@ -125,10 +125,10 @@ internal static class CibUpdater
         )
         {
             old.Remove();
-            changed.Add($"removed {GetId(old)}");
+            changes.Add($"removed {GetId(old)}");
         }
 
-        return changed;
+        return changes;
     }
 
     private static string GetId(XElement element) => element.Attribute("id")?.Value ?? "";

@@ -8,20 +8,26 @@ using Dcp.Cluster.Distribution;
 namespace Dcp.Cluster.Provisioning;
 
 /// <summary>
-/// The files for every host of a cluster in a single one, which <c>init</c> writes and <c>join</c> reads:
+/// An archive of the files that every host of a cluster needs, which <c>init</c> writes and <c>join</c> reads:
 /// corosync.conf, the key, and the configurations of Pacemaker and dcp. Any host with it can become a member, so only
 /// its owner may read it.
 /// </summary>
-internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string Cib, string PoolerConfig, string Nodes)
+internal sealed record ClusterBundle(
+    string CorosyncConf,
+    byte[] AuthKey,
+    string Cib,
+    string PoolerConfig,
+    string NodesText
+)
 {
     internal const string PoolerFile = "/etc/dcp/dcp.ini";
 
-    private const string ConfName = "corosync.conf";
-    private const string KeyName = "authkey";
-    private const string CibName = "cib.xml";
-    private const string PoolerName = "dcp.ini";
-    private const string NodesName = "nodes";
-    private const string DigestName = "sha256";
+    private const string ConfFileName = "corosync.conf";
+    private const string KeyFileName = "authkey";
+    private const string CibFileName = "cib.xml";
+    private const string PoolerFileName = "dcp.ini";
+    private const string NodesFileName = "nodes";
+    private const string DigestFileName = "sha256";
     private const string ExtrasPrefix = "files/";
     private const string ExtrasDigestName = "files.sha256";
 
@@ -37,7 +43,7 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         Create(
             Corosync.CorosyncConf.Write(config.Name, config.Nodes, config.Timing, config.QuorumDevice),
             key ?? Corosync.AuthKey.Create(),
-            Pacemaker.Cib.Document(config.ToModel(PoolerFile)).ToString(),
+            Pacemaker.Cib.CreateDocument(config.ToModel(PoolerFile)).ToString(),
             poolerConfig,
             config.Nodes
         );
@@ -57,7 +63,7 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
             string.Concat(nodes.Select(node => $"{node.Name} {string.Join(' ', node.Addresses)}\n"))
         );
 
-    internal bool HasQuorumDevice => CorosyncConf.Contains(Corosync.QuorumDevice.Model, StringComparison.Ordinal);
+    internal bool HasQuorumDevice => CorosyncConf.Contains(Corosync.QuorumDevice.ModelLine, StringComparison.Ordinal);
 
     /// <summary>Time after which a watchdog resets its host; null without one.</summary>
     internal int? WatchdogSeconds => Pacemaker.Cib.ReadWatchdogSeconds(XElement.Parse(Cib));
@@ -65,7 +71,7 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
     /// <summary>The name and addresses of each node.</summary>
     internal IReadOnlyList<(string Name, string[] Addresses)> Members =>
         [
-            .. Nodes
+            .. NodesText
                 .Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => line.Split(' '))
                 .Select(words => (words[0], words[1..])),
@@ -78,7 +84,7 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         {
             foreach (
                 var (name, content) in Files()
-                    .Append((DigestName, Encoding.ASCII.GetBytes(ComputeDigest())))
+                    .Append((DigestFileName, Encoding.ASCII.GetBytes(ComputeDigest())))
                     .Concat(ExtraFiles())
             )
             {
@@ -140,19 +146,25 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         var (files, createdAt) = ReadArchive(path);
         string[] missing =
         [
-            .. new[] { ConfName, KeyName, CibName, PoolerName, NodesName, DigestName }.Where(name =>
-                !files.ContainsKey(name)
+            .. new[] { ConfFileName, KeyFileName, CibFileName, PoolerFileName, NodesFileName, DigestFileName }.Where(
+                name => !files.ContainsKey(name)
             ),
         ];
         if (missing.Length > 0)
             throw new ClusterInputException(
                 $"{path} is not a bundle from 'dcp cluster init': missing {string.Join(", ", missing)}"
             );
-        if (files[KeyName].Length != Corosync.AuthKey.Length)
+        if (files[KeyFileName].Length != Corosync.AuthKey.Length)
             throw new ClusterInputException(
-                $"{path}: its authkey has {files[KeyName].Length} bytes instead of {Corosync.AuthKey.Length}"
+                $"{path}: its authkey has {files[KeyFileName].Length} bytes instead of {Corosync.AuthKey.Length}"
             );
-        ClusterBundle bundle = new(Text(ConfName), files[KeyName], Text(CibName), Text(PoolerName), Text(NodesName))
+        ClusterBundle bundle = new(
+            Text(ConfFileName),
+            files[KeyFileName],
+            Text(CibFileName),
+            Text(PoolerFileName),
+            Text(NodesFileName)
+        )
         {
             CreatedAt = createdAt,
             Extras = new ConfigSet(
@@ -162,7 +174,7 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
             ),
         };
         var extrasDigest = files.ContainsKey(ExtrasDigestName) ? Text(ExtrasDigestName) : ConfigSet.Empty.Digest;
-        return bundle.ComputeDigest() == Text(DigestName) && bundle.Extras.Digest == extrasDigest
+        return bundle.ComputeDigest() == Text(DigestFileName) && bundle.Extras.Digest == extrasDigest
             ? bundle
             : throw new ClusterInputException(
                 $"{path} is damaged or was edited: its checksum does not match. "
@@ -213,10 +225,10 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
 
     private IEnumerable<(string Name, byte[] Content)> Files()
     {
-        yield return (ConfName, Encoding.UTF8.GetBytes(CorosyncConf));
-        yield return (KeyName, AuthKey);
-        yield return (CibName, Encoding.UTF8.GetBytes(Cib));
-        yield return (PoolerName, Encoding.UTF8.GetBytes(PoolerConfig));
-        yield return (NodesName, Encoding.UTF8.GetBytes(Nodes));
+        yield return (ConfFileName, Encoding.UTF8.GetBytes(CorosyncConf));
+        yield return (KeyFileName, AuthKey);
+        yield return (CibFileName, Encoding.UTF8.GetBytes(Cib));
+        yield return (PoolerFileName, Encoding.UTF8.GetBytes(PoolerConfig));
+        yield return (NodesFileName, Encoding.UTF8.GetBytes(NodesText));
     }
 }

@@ -9,7 +9,7 @@ namespace Dcp.Cluster.Provisioning;
 internal static class ClusterControl
 {
     /// <summary>CRM_EX_DISCONNECT of Pacemaker's tools.</summary>
-    private const int NotConnected = 102;
+    private const int NotConnectedExitCode = 102;
 
     /// <summary>A temporary constraint expires by itself if the command that would remove it is killed.</summary>
     internal const string ConstraintLifetime = "--lifetime=PT5M";
@@ -28,7 +28,7 @@ internal static class ClusterControl
         ClusterDiagnosis.Analyze(
             view,
             await QuorumView.ReadAsync().ConfigureAwait(false),
-            view.Fencing && await Watchdog.IsRunningAsync().ConfigureAwait(false),
+            view.IsFencingEnabled && await Watchdog.IsRunningAsync().ConfigureAwait(false),
             ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 }
         );
 
@@ -45,7 +45,7 @@ internal static class ClusterControl
         if (result.Ok)
             return result.Output;
         throw new ClusterException(
-            result.ExitCode == NotConnected
+            result.ExitCode == NotConnectedExitCode
             || result.ErrorMessage.Contains("Connection refused", StringComparison.Ordinal)
                 ? "Pacemaker is not running on this node; join the cluster with 'dcp cluster join', or run 'systemctl "
                     + "start pacemaker' if the node is already a member"
@@ -61,15 +61,17 @@ internal static class ClusterControl
             text.Append($"{finding}\n");
         var fencing =
             view.Coordinator is null ? "-"
-            : view.Fencing ? "on"
+            : view.IsFencingEnabled ? "on"
             : "OFF";
-        text.Append($"{(view.Quorum ? "quorum" : "NO QUORUM")}, coordinator {view.Coordinator ?? "-"}, ");
-        text.Append($"fencing {fencing}{(view.Maintenance ? ", MAINTENANCE: nothing is moved or restarted" : "")}\n");
+        text.Append($"{(view.HasQuorum ? "quorum" : "NO QUORUM")}, coordinator {view.Coordinator ?? "-"}, ");
+        text.Append(
+            $"fencing {fencing}{(view.IsInMaintenance ? ", MAINTENANCE: nothing is moved or restarted" : "")}\n"
+        );
         foreach (var node in view.Nodes)
         {
-            var here = view
-                .Resources.Where(resource => resource.Node == node.Name && resource.Active)
-                .Select(resource => resource.Name.Split(':')[0] + (resource.Failed ? " (FAILED)" : ""));
+            var nodeResources = view
+                .Resources.Where(resource => resource.Node == node.Name && resource.IsActive)
+                .Select(resource => resource.Name.Split(':')[0] + (resource.HasFailed ? " (FAILED)" : ""));
             var database = node.ReachesDatabase switch
             {
                 true => "database reachable",
@@ -77,10 +79,10 @@ internal static class ClusterControl
                 null => "database unknown",
             };
             var state =
-                node.Unclean ? "UNCLEAN"
-                : node.Online ? "online"
+                node.IsUnclean ? "UNCLEAN"
+                : node.IsOnline ? "online"
                 : "offline";
-            text.Append($"{node.Name}: {state}, {database}, {string.Join(' ', here)}\n");
+            text.Append($"{node.Name}: {state}, {database}, {string.Join(' ', nodeResources)}\n");
         }
 
         return text.ToString();
@@ -92,10 +94,10 @@ internal static class ClusterControl
         var view = await GetViewAsync().ConfigureAwait(false);
         if (view.Resources.All(resource => resource.Name != vip))
         {
-            var known = view
+            var knownVips = view
                 .Resources.Select(resource => resource.Name)
                 .Where(name => name.StartsWith("vip", StringComparison.Ordinal));
-            throw new ClusterInputException($"unknown VIP '{vip}'; available: {string.Join(", ", known)}");
+            throw new ClusterInputException($"unknown VIP '{vip}'; available: {string.Join(", ", knownVips)}");
         }
 
         var from = view.FindHost(vip);
@@ -124,15 +126,15 @@ internal static class ClusterControl
     }
 
     /// <summary>
-    /// The other host that suits an address best; null if none can take it. From one that lacks its files or its
-    /// database, Pacemaker would move the address again (<see cref="Cib"/>).
+    /// The other host that suits an address best; null if none can take it. Hosts with missing files or an unreachable
+    /// database come last, because Pacemaker would move the address away again (<see cref="Cib"/>).
     /// </summary>
     internal static string? FindBestHost(string? from, ClusterView view) =>
         view
             .Nodes.Where(node => node.Name != from && GetMoveBlocker(node.Name, view) is null)
-            .OrderBy(node => node.Port == "0")
+            .OrderBy(node => node.PortAttribute == "0")
             .ThenBy(node => node.ReachesDatabase != true)
-            .ThenBy(node => view.GetAddresses(node.Name).Count)
+            .ThenBy(node => view.GetVipNames(node.Name).Count)
             .FirstOrDefault()
             ?.Name;
 
@@ -141,10 +143,11 @@ internal static class ClusterControl
         view.Nodes.FirstOrDefault(node => node.Name == host) switch
         {
             null => $"unknown node '{host}'; available: {string.Join(", ", view.Nodes.Select(node => node.Name))}",
-            _ when view.Maintenance => "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
-            { Online: false } => $"{host} is not online",
+            _ when view.IsInMaintenance =>
+                "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
+            { IsOnline: false } => $"{host} is not online",
             { IsStandby: true } => $"{host} is in standby and cannot run resources",
-            _ when !view.Resources.Any(found => found.IsPooler && found.Node == host && found.Active) =>
+            _ when !view.Resources.Any(found => found.IsPooler && found.Node == host && found.IsActive) =>
                 $"dcp is not running on {host}",
             _ => null,
         };

@@ -23,7 +23,7 @@ internal static class ClusterDaemons
 
     private const string QuorumDeviceName = "corosync-qdevice";
     private const string QuorumDeviceProgram = "/usr/sbin/corosync-qdevice";
-    private const string Certificates = "/etc/corosync/qdevice/net/nssdb";
+    private const string CertificatesPath = "/etc/corosync/qdevice/net/nssdb";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(120);
 
@@ -31,12 +31,12 @@ internal static class ClusterDaemons
 
     internal static bool HasSystemd => Directory.Exists("/run/systemd/system");
 
-    /// <exception cref="ClusterException">It is not known, because Corosync does not answer in time.</exception>
+    /// <exception cref="ClusterException">Corosync does not respond in time.</exception>
     internal static async Task<bool> AreRunningAsync() =>
         await ExternalTool.SucceedsAsync(["corosync-cfgtool", "-s"]).ConfigureAwait(false)
         && await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]).ConfigureAwait(false);
 
-    /// <summary>Starts both, now and at each boot.</summary>
+    /// <summary>Starts Corosync and Pacemaker, now and at each boot.</summary>
     /// <exception cref="ClusterException">One of them does not start.</exception>
     internal static async Task StartAsync()
     {
@@ -80,9 +80,9 @@ internal static class ClusterDaemons
             return;
         if (!File.Exists(QuorumDeviceProgram))
             throw new ClusterInputException($"qnetd requires {QuorumDeviceProgram} (package corosync-qdevice)");
-        if (bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal) && !File.Exists(Certificates))
+        if (bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal) && !File.Exists(CertificatesPath))
             throw new ClusterInputException(
-                $"qnetd with tls requires certificates ({Certificates}); create them for all nodes with "
+                $"qnetd with tls requires certificates ({CertificatesPath}); create them for all nodes with "
                     + "'corosync-qdevice-net-certutil -Q'"
             );
     }
@@ -126,7 +126,9 @@ internal static class ClusterDaemons
         await RunCheckedAsync(["sh", "-c", StartPacemakerScript]).ConfigureAwait(false);
     }
 
-    /// <summary>Stops both, now and for later boots. Pacemaker first moves the resources of this host away.</summary>
+    /// <summary>
+    /// Stops Corosync and Pacemaker, now and for later boots. Pacemaker first moves the resources of this host away.
+    /// </summary>
     internal static async Task StopAsync()
     {
         await WaitForControllerAsync().ConfigureAwait(false);
@@ -150,7 +152,7 @@ internal static class ClusterDaemons
         await Polling
             .UntilAsync(
                 async () =>
-                    File.ReadLines("/proc/net/unix").Any(IsController)
+                    File.ReadLines("/proc/net/unix").Any(IsControllerSocket)
                     || !await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]).ConfigureAwait(false),
                 s_startTimeout
             )
@@ -159,7 +161,7 @@ internal static class ClusterDaemons
     /// <summary>
     /// The line is for the controller's socket in the kernel's list for this network namespace, where names are padded.
     /// </summary>
-    private static bool IsController(string line) => line.Contains(" @crmd", StringComparison.Ordinal);
+    private static bool IsControllerSocket(string line) => line.Contains(" @crmd", StringComparison.Ordinal);
 
     private static async Task RunCheckedAsync(IReadOnlyList<string> command)
     {

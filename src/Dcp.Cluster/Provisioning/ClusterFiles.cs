@@ -6,48 +6,48 @@ internal sealed class ClusterFiles
     internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     internal const UnixFileMode Public = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    private readonly List<(string Path, OldFile? Before)> _written = [];
+    private readonly List<(string Path, OldFile? Before)> _undoLog = [];
 
-    private readonly HashSet<string> _changed = [];
+    private readonly HashSet<string> _changedPaths = [];
 
     private sealed record OldFile(byte[] Content, UnixFileMode Mode, FileOwner Owner, DateTime WrittenAt);
 
     /// <summary>The paths of written files.</summary>
-    internal IReadOnlySet<string> Changed => _changed;
+    internal IReadOnlySet<string> ChangedPaths => _changedPaths;
 
     /// <summary>Writes a file, unless it already has this content.</summary>
     internal void Write(string path, byte[] content, UnixFileMode mode, FileOwner? owner = null)
     {
-        var before = Read(path);
-        if (before is not null && before.Content.AsSpan().SequenceEqual(content))
+        var oldContent = Read(path);
+        if (oldContent is not null && oldContent.Content.AsSpan().SequenceEqual(content))
             return;
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         WriteAtomically(path, content, mode, owner);
-        _written.Add((path, before));
-        _changed.Add(path);
+        _undoLog.Add((path, oldContent));
+        _changedPaths.Add(path);
     }
 
     /// <summary>Removes a file, if it exists.</summary>
     internal void Remove(string path)
     {
-        if (Read(path) is not { } before)
+        if (Read(path) is not { } oldContent)
             return;
-        _written.Add((path, before));
+        _undoLog.Add((path, oldContent));
         File.Delete(path);
     }
 
     internal void Rollback()
     {
-        foreach (var (path, before) in _written.AsEnumerable().Reverse())
+        foreach (var (path, oldContent) in _undoLog.AsEnumerable().Reverse())
         {
-            if (before is null)
+            if (oldContent is null)
                 File.Delete(path);
             else
-                WriteAtomically(path, before.Content, before.Mode, before.Owner, before.WrittenAt);
+                WriteAtomically(path, oldContent.Content, oldContent.Mode, oldContent.Owner, oldContent.WrittenAt);
         }
 
-        _written.Clear();
-        _changed.Clear();
+        _undoLog.Clear();
+        _changedPaths.Clear();
     }
 
     internal static UnixFileMode GetMode(string path) =>

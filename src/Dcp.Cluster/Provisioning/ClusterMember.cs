@@ -10,7 +10,7 @@ using Dcp.Cluster.Processes;
 namespace Dcp.Cluster.Provisioning;
 
 /// <summary>Makes this host a member of a cluster, or removes it.</summary>
-internal sealed partial class ClusterMember(string etc, string cibFile, string agents)
+internal sealed partial class ClusterMember(string corosyncDirectory, string cibFile, string agentsDirectory)
 {
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_membershipTimeout = TimeSpan.FromSeconds(5);
@@ -18,12 +18,12 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     internal ClusterMember()
         : this("/etc/corosync", "/var/lib/pacemaker/cib/cib.xml", "/usr/lib/ocf/resource.d") { }
 
-    private string ConfPath => $"{etc}/corosync.conf";
+    private string ConfPath => $"{corosyncDirectory}/corosync.conf";
 
-    private string KeyPath => $"{etc}/authkey";
+    private string KeyPath => $"{corosyncDirectory}/authkey";
 
     // A join writes this file, and a leave removes it last. So a leave can be repeated as long as it exists.
-    private string LastAgentPath => $"{agents}/dcp/{AgentProgram.Vip}";
+    private string JoinMarkerPath => $"{agentsDirectory}/dcp/{AgentProgram.Vip}";
 
     /// <summary>
     /// Writes changed files, and starts the daemons if they are not running or if their configuration has changed.
@@ -50,11 +50,12 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         await Watchdog.CheckAsync(bundle, isMember).ConfigureAwait(false);
         ClusterDaemons.CheckQuorumDevice(bundle);
         var removesHosts = isMember && await MemberChange.CheckJoinAsync(ReadConf()!, bundle).ConfigureAwait(false);
-        var isServed = await AddressCheck.CheckAsync(bundle, isMember).ConfigureAwait(false);
-        // Only a host that Corosync itself calls alone has no others to meet.
-        var mustWaitForPeers = isMember ? await CountOnlineAsync().ConfigureAwait(false) != 1 : isServed;
+        var areVipsInUse = await AddressCheck.CheckAsync(bundle, isMember).ConfigureAwait(false);
+        // A member waits for peers unless Corosync reports it as the only host. A new host waits if the cluster is in
+        // use.
+        var mustWaitForPeers = isMember ? await CountOnlineAsync().ConfigureAwait(false) != 1 : areVipsInUse;
         ClusterFiles files = new();
-        DaemonChange daemons = new(isRunning);
+        DaemonChange daemonChange = new(isRunning);
         IReadOnlyList<string> notes;
         try
         {
@@ -63,20 +64,20 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             if (!isMember && !HasResources(bundle))
             {
                 // Pacemaker writes its configuration again when it ends, and reads copies of it when it starts.
-                await daemons.StopAsync().ConfigureAwait(false);
+                await daemonChange.StopAsync().ConfigureAwait(false);
                 foreach (var copy in CibFiles())
                     files.Remove(copy);
             }
 
             await WriteAsync(files, bundle, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
-            await UpdateDaemonsAsync(daemons, files, bundle, isMember).ConfigureAwait(false);
-            if (mustWaitForPeers && daemons.HasChanged)
+            await UpdateDaemonsAsync(daemonChange, files, bundle, isMember).ConfigureAwait(false);
+            if (mustWaitForPeers && daemonChange.HasChanged)
                 await WaitForPeersAsync(isMember, cancellation).ConfigureAwait(false);
         }
         catch
         {
-            await RollbackAsync(files, daemons).ConfigureAwait(false);
+            await RollbackAsync(files, daemonChange).ConfigureAwait(false);
             throw;
         }
 
@@ -87,10 +88,10 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         return
         [
             $"this host is node {node}",
-            .. files.Changed.Select(path => $"wrote {path}"),
+            .. files.ChangedPaths.Select(path => $"wrote {path}"),
             .. plan.Notes,
             .. notes,
-            daemons.Description,
+            daemonChange.Description,
             .. await pooler.ReloadAsync(files).ConfigureAwait(false),
             .. await CompleteAsync(bundle, isMember ? null : node, cancellation).ConfigureAwait(false),
         ];
@@ -98,11 +99,11 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
 
     private async Task UpdateDaemonsAsync(DaemonChange daemons, ClusterFiles files, ClusterBundle bundle, bool isMember)
     {
-        if (!bundle.HasQuorumDevice && files.Changed.Contains(ConfPath))
+        if (!bundle.HasQuorumDevice && files.ChangedPaths.Contains(ConfPath))
             await ClusterDaemons.SetQuorumDeviceAsync(false).ConfigureAwait(false);
-        if (!isMember || files.Changed.Contains(KeyPath))
+        if (!isMember || files.ChangedPaths.Contains(KeyPath))
             await daemons.StartAsync().ConfigureAwait(false);
-        else if (files.Changed.Contains(ConfPath))
+        else if (files.ChangedPaths.Contains(ConfPath))
             await daemons.ReloadAsync().ConfigureAwait(false);
         if (bundle.HasQuorumDevice && daemons.HasChanged)
             await ClusterDaemons.SetQuorumDeviceAsync(true).ConfigureAwait(false);
@@ -152,9 +153,9 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         await Watchdog.WriteAsync(files, bundle, ClusterFiles.Public).ConfigureAwait(false);
         foreach (var agent in new[] { AgentProgram.Pooler, AgentProgram.Vip })
             files.Write(
-                $"{agents}/dcp/{agent}",
+                $"{agentsDirectory}/dcp/{agent}",
                 Encoding.UTF8.GetBytes(AgentScripts.CreateScript(agent)),
-                AgentScripts.Mode
+                AgentScripts.ExecutableMode
             );
 
         // Corosync does not start without the directory for its log, which some distributions do not create.
@@ -195,16 +196,16 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         async Task<bool> HasStartedAsync() =>
             await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view
             && (
-                view.Maintenance
+                view.IsInMaintenance
                 || (
                     view.RunsPooler(newNode)
-                    && view.Resources.All(found => found.Active || found.IsDisabled || !found.IsManagedByDcp)
+                    && view.Resources.All(found => found.IsActive || found.IsDisabled || !found.IsManagedByDcp)
                 )
             );
     }
 
     /// <summary>
-    /// Pacemaker has resources here. Those of this cluster are kept, and those of another must not be added to it.
+    /// Returns true if this host's CIB has resources of this cluster. Throws if it has resources of another.
     /// </summary>
     private bool HasResources(ClusterBundle bundle)
     {
@@ -213,7 +214,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         var text = File.ReadAllText(cibFile);
         if (!text.Contains("<primitive", StringComparison.Ordinal))
             return false;
-        if (!IsSameCluster(bundle) && !text.Contains($"\"{ResourceNames.Clone}\"", StringComparison.Ordinal))
+        if (!IsSameCluster(bundle) && !text.Contains($"\"{ResourceNames.PoolerClone}\"", StringComparison.Ordinal))
             throw new ClusterInputException(
                 $"Pacemaker on this node has resources that dcp did not create ({cibFile}); if you do not need "
                     + "them, stop Pacemaker and move that file away"
@@ -295,9 +296,9 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     internal async Task LeaveAsync(bool force = false)
     {
         // A configuration that dcp has not written belongs to another cluster, or is the distribution's example.
-        if (!File.Exists(LastAgentPath))
+        if (!File.Exists(JoinMarkerPath))
             throw new ClusterInputException(
-                $"this host did not join with 'dcp cluster join' ({LastAgentPath} is missing), so there is nothing to leave"
+                $"this host did not join with 'dcp cluster join' ({JoinMarkerPath} is missing), so there is nothing to leave"
             );
         await LeaveCheck.CheckAndMarkAsync(force).ConfigureAwait(false);
         await ClusterDaemons.StopAsync().ConfigureAwait(false);
@@ -307,12 +308,12 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         ConfigStore.Default.Clear();
 
         // Pacemaker keeps copies of its configuration, and would use them again.
-        foreach (var path in CibFiles().Concat([ConfPath, KeyPath, $"{agents}/dcp/{AgentProgram.Pooler}"]))
+        foreach (var path in CibFiles().Concat([ConfPath, KeyPath, $"{agentsDirectory}/dcp/{AgentProgram.Pooler}"]))
             File.Delete(path);
-        File.Delete(LastAgentPath);
+        File.Delete(JoinMarkerPath);
     }
 
-    /// <summary>The node whose first address is one of these.</summary>
+    /// <summary>Returns the name of the node that has one of these addresses.</summary>
     internal static string? FindLocalNode(ClusterBundle bundle, IReadOnlyCollection<string> addresses) =>
         bundle
             .Members.Where(member => member.Addresses.Any(addresses.Contains))
@@ -339,7 +340,9 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     private bool IsSameCluster(ClusterBundle bundle) =>
         CurrentClusterName is { } name && name == ReadClusterName(bundle.CorosyncConf);
 
-    /// <summary>The name of another cluster, whose member this host is. Debian's package has an example.</summary>
+    /// <summary>
+    /// Returns the name of another cluster that this host belongs to, if any. Ignores Debian's example configuration.
+    /// </summary>
     private string? FindForeignCluster(ClusterBundle bundle) =>
         CurrentClusterName is { } name and not "debian" && name != ReadClusterName(bundle.CorosyncConf) ? name : null;
 

@@ -11,28 +11,31 @@ internal static class ClusterOwnership
 {
     /// <exception cref="ClusterInputException">Corosync's configuration is for a cluster that is not dcp's.</exception>
     internal static void RequireDcpCluster(
-        string conf = "/etc/corosync/corosync.conf",
-        string pooler = ClusterBundle.PoolerFile,
-        string cib = "/var/lib/pacemaker/cib/cib.xml"
+        string confPath = "/etc/corosync/corosync.conf",
+        string poolerConfigPath = ClusterBundle.PoolerFile,
+        string cibPath = "/var/lib/pacemaker/cib/cib.xml"
     )
     {
         // A leave removes this file first. The rest of an interrupted leave still has to be removed.
-        if (!File.Exists(conf))
+        if (!File.Exists(confPath))
             return;
-        var current = ClusterMember.ReadClusterName(File.ReadAllText(conf)) ?? "";
-        if (current != ReadConfiguredName(pooler) && !RunsDcp(cib))
+        var currentName = ClusterMember.ReadClusterName(File.ReadAllText(confPath)) ?? "";
+        if (currentName != ReadConfiguredName(poolerConfigPath) && !RunsDcp(cibPath))
             throw new ClusterInputException(
-                $"this host is in cluster '{current}' ({conf}), which is not the cluster in {pooler}, so there "
+                $"this host is in cluster '{currentName}' ({confPath}), which is not the cluster in {poolerConfigPath}, so there "
                     + "is nothing to leave"
             );
     }
 
-    private static bool RunsDcp(string cib) =>
-        File.Exists(cib) && File.ReadAllText(cib).Contains("provider=\"dcp\"", StringComparison.Ordinal);
+    private static bool RunsDcp(string cibPath) =>
+        File.Exists(cibPath) && File.ReadAllText(cibPath).Contains("provider=\"dcp\"", StringComparison.Ordinal);
 
-    private static string? ReadConfiguredName(string pooler)
+    private static string? ReadConfiguredName(string poolerConfigPath)
     {
-        if (!File.Exists(pooler) || ConfigLoader.Load(pooler).Config is not { ClusterEntries.Count: > 0 } config)
+        if (
+            !File.Exists(poolerConfigPath)
+            || ConfigLoader.Load(poolerConfigPath).Config is not { ClusterEntries.Count: > 0 } config
+        )
             return null;
         return ClusterConfigReader.Read(config).Config?.Name;
     }

@@ -5,7 +5,7 @@ namespace Dcp.Cluster.Provisioning;
 /// <summary>The changes that a join makes to Corosync and Pacemaker on this host, and their reversal.</summary>
 internal sealed class DaemonChange(bool wereRunning)
 {
-    private static readonly string[] s_reload = ["corosync-cfgtool", "-R"];
+    private static readonly string[] s_reloadCommand = ["corosync-cfgtool", "-R"];
 
     private bool _hasStopped;
     private bool _hasStarted;
@@ -38,7 +38,7 @@ internal sealed class DaemonChange(bool wereRunning)
     internal async Task ReloadAsync()
     {
         _hasReloaded = true;
-        await ExternalTool.GetOutputAsync(s_reload).ConfigureAwait(false);
+        await ExternalTool.GetOutputAsync(s_reloadCommand).ConfigureAwait(false);
     }
 
     /// <summary>Restores the daemons after the old files were restored.</summary>
@@ -49,6 +49,6 @@ internal sealed class DaemonChange(bool wereRunning)
         else if (_hasStarted)
             await ClusterDaemons.StopAsync().ConfigureAwait(false);
         else if (_hasReloaded)
-            await ExternalTool.RunAsync(s_reload, ExternalTool.DefaultTimeout).ConfigureAwait(false);
+            await ExternalTool.RunAsync(s_reloadCommand, ExternalTool.DefaultTimeout).ConfigureAwait(false);
     }
 }

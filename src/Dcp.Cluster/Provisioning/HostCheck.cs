@@ -23,9 +23,9 @@ internal static class HostCheck
             from address in member.Addresses
             select (Text: $"{member.Name} ({address})", Answers: PingAsync(IPAddress.Parse(address)));
         List<string> unreachable = [];
-        foreach (var (text, responds) in pings.ToList())
+        foreach (var (text, pingTask) in pings.ToList())
         {
-            if (!await responds.ConfigureAwait(false))
+            if (!await pingTask.ConfigureAwait(false))
                 unreachable.Add(text);
         }
 
@@ -49,7 +49,7 @@ internal static class HostCheck
         }
         catch (PlatformNotSupportedException)
         {
-            // Only root may ask without the program ping, so it is not known.
+            // Without the ping program, only root can ping. Assume that the host is reachable.
             return true;
         }
 

@@ -39,13 +39,16 @@ internal static class LeaveCheck
     )
     {
         var others = view
-            .Nodes.Where(other => other.Name != node && (other.Online || !left.Contains(other.Name)))
+            .Nodes.Where(other => other.Name != node && (other.IsOnline || !left.Contains(other.Name)))
             .ToList();
-        if (others.Count == 0 || !view.Resources.Any(found => found is { IsVip: true, Active: true }))
+        if (others.Count == 0 || !view.Resources.Any(found => found is { IsVip: true, IsActive: true }))
             return null;
         if (!others.Any(other => view.CanServe(other.Name)))
             return "no other node can serve clients";
-        return quorum is not null && quorum.Votes <= quorum.Needed && others.Find(other => !other.Online) is { } down
+        return
+            quorum is not null
+            && quorum.Votes <= quorum.RequiredVotes
+            && others.Find(other => !other.IsOnline) is { } down
             ? $"{down.Name} is offline, so the others would lose quorum"
             : null;
     }

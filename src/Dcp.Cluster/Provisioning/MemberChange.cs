@@ -15,34 +15,38 @@ internal static class MemberChange
 {
     private static readonly TimeSpan s_rejoinTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>Checks a running member before it gets other files.</summary>
+    /// <summary>Checks that a running member can switch to the bundle's configuration.</summary>
     /// <returns>True if hosts are removed.</returns>
     /// <exception cref="ClusterInputException">Another step has to come first. The message names it.</exception>
     internal static async Task<bool> CheckJoinAsync(string conf, ClusterBundle bundle)
     {
         if (NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } problem)
             throw new ClusterInputException(problem);
-        var current = NodeIds.Parse(conf).Keys.ToList();
-        var desired = NodeIds.Parse(bundle.CorosyncConf).Keys.ToList();
-        var removed = current.Except(desired).ToList();
-        await RequireOffAsync(removed).ConfigureAwait(false);
+        var currentNodes = NodeIds.Parse(conf).Keys.ToList();
+        var desiredNodes = NodeIds.Parse(bundle.CorosyncConf).Keys.ToList();
+        var removedNodes = currentNodes.Except(desiredNodes).ToList();
+        await RequireOfflineAsync(removedNodes).ConfigureAwait(false);
 
         var devices = GetFenceDevices(XElement.Parse(bundle.Cib));
-        var isMissing = desired.Except(current).Select(ResourceNames.Fence).Where(devices.Contains).ToList();
-        if (isMissing.Count > 0)
-            isMissing.RemoveAll(GetFenceDevices(await ReadResourcesAsync().ConfigureAwait(false)).Contains);
-        if (isMissing.Count > 0)
+        var missingDevices = desiredNodes
+            .Except(currentNodes)
+            .Select(ResourceNames.Fence)
+            .Where(devices.Contains)
+            .ToList();
+        if (missingDevices.Count > 0)
+            missingDevices.RemoveAll(GetFenceDevices(await ReadResourcesAsync().ConfigureAwait(false)).Contains);
+        if (missingDevices.Count > 0)
             throw new ClusterInputException(
                 "run 'dcp cluster apply' with this bundle on one node first: the cluster has no "
-                    + $"{string.Join(", ", isMissing)} yet, and losing a node that cannot be fenced would stop "
+                    + $"{string.Join(", ", missingDevices)} yet, and losing a node that cannot be fenced would stop "
                     + "everything"
             );
-        return removed.Count > 0;
+        return removedNodes.Count > 0;
     }
 
     /// <summary>Checks hosts before their fence devices are removed.</summary>
     /// <exception cref="ClusterInputException">One of them is running, or may be.</exception>
-    internal static async Task RequireOffAsync(IEnumerable<string> hosts)
+    internal static async Task RequireOfflineAsync(IEnumerable<string> hosts)
     {
         var names = hosts.ToList();
         if (names.Count == 0)
@@ -50,12 +54,12 @@ internal static class MemberChange
         var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
         foreach (var node in view.Nodes.Where(node => names.Contains(node.Name)))
         {
-            if (node.Online)
+            if (node.IsOnline)
                 throw new ClusterInputException(
                     $"{node.Name} is not in the bundle but is still a member; run 'dcp cluster leave' on "
                         + $"{node.Name} first"
                 );
-            if (node.Unclean)
+            if (node.IsUnclean)
                 throw new ClusterInputException(
                     $"{node.Name} is unclean (lost but not fenced). Make sure that it is powered off, then run: "
                         + $"stonith_admin --confirm {node.Name}"
@@ -70,7 +74,7 @@ internal static class MemberChange
     /// </summary>
     internal static async Task PurgeRemovedAsync(ClusterBundle bundle, string node, CancellationToken cancellation)
     {
-        var isInMaintenance = (await ClusterControl.GetViewAsync().ConfigureAwait(false)).Maintenance;
+        var isInMaintenance = (await ClusterControl.GetViewAsync().ConfigureAwait(false)).IsInMaintenance;
         if (!isInMaintenance)
             await ClusterControl.SetMaintenanceAsync(true).ConfigureAwait(false);
         try
@@ -106,7 +110,7 @@ internal static class MemberChange
         async Task<bool> HasRejoinedAsync()
         {
             view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-            return view.Coordinator is not null && view.Nodes.Any(found => found.Name == node && found.Online);
+            return view.Coordinator is not null && view.Nodes.Any(found => found.Name == node && found.IsOnline);
         }
     }
 

@@ -18,11 +18,11 @@ internal static class OperatorOverrides
             var existing = merged.Elements().FirstOrDefault(found => found.Name == part.Name && Id(found) == Id(part));
             switch (part.Name.LocalName)
             {
-                case "nvpair" when IsOptions(current):
+                case "nvpair" when IsOptionSet(current):
                     MergeOption(merged, part);
                     break;
                 case "meta_attributes" when existing is null:
-                    // It has to come before the clone's resource.
+                    // meta_attributes must come before the clone's resource.
                     merged.AddFirst(new XElement(part));
                     break;
                 case "meta_attributes" or "primitive" when existing is not null:
@@ -45,7 +45,7 @@ internal static class OperatorOverrides
             existing.SetAttributeValue("value", option.Attribute("value")?.Value);
     }
 
-    private static bool IsOptions(XElement element) =>
+    private static bool IsOptionSet(XElement element) =>
         element.Name.LocalName is "cluster_property_set" or "meta_attributes";
 
     private static string Id(XElement element) => element.Attribute("id")?.Value ?? "";

@@ -57,8 +57,8 @@ internal sealed class PoolerFiles
     /// <summary>Makes a running dcp reload the files that have changed.</summary>
     internal async Task<IReadOnlyList<string>> ReloadAsync(ClusterFiles files)
     {
-        var hasChanged = _accepted.Any(file => files.Changed.Contains(_directory.GetPath(file.Key)));
-        if (!hasChanged || ManagedPooler.Find() is not { Socket: { } socket } record)
+        var hasChanged = _accepted.Any(file => files.ChangedPaths.Contains(_directory.GetPath(file.Key)));
+        if (!hasChanged || ManagedPooler.Find() is not { SocketPath: { } socket } record)
             return [];
         if (
             await new PoolerEndPoint(socket).RunCommandAsync("RELOAD", s_reloadTimeout).ConfigureAwait(false) is

@@ -19,7 +19,7 @@ internal static class PoolerRestart
     {
         var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
         var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
-        if (view.Maintenance)
+        if (view.IsInMaintenance)
             throw new ClusterInputException(
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
             );
@@ -39,7 +39,7 @@ internal static class PoolerRestart
         )
             print(note);
 
-        List<string> command = ["crm_resource", "--resource", ResourceNames.Clone, "--node", node];
+        List<string> command = ["crm_resource", "--resource", ResourceNames.PoolerClone, "--node", node];
         await ExternalTool
             .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetime], cancellation)
             .ConfigureAwait(false);
@@ -67,8 +67,10 @@ internal static class PoolerRestart
         async Task<bool> HasStateAsync()
         {
             var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-            var here = view.Resources.Where(found => found.Node == node && found.IsPooler).ToList();
-            return shouldRun ? here.Any(found => found is { Active: true, IsSettled: true }) : here.Count == 0;
+            var localInstances = view.Resources.Where(found => found.Node == node && found.IsPooler).ToList();
+            return shouldRun
+                ? localInstances.Any(found => found is { IsActive: true, IsSettled: true })
+                : localInstances.Count == 0;
         }
     }
 }

@@ -48,7 +48,7 @@ internal static class ServiceUnit
         var text = CreateDropIn(SelfCommand.Arguments, path, account.Name, config.Pooler.LogFile);
         ClusterFiles files = new();
         files.Write(DropIn, System.Text.Encoding.UTF8.GetBytes(text), ClusterFiles.Public);
-        if (files.Changed.Count > 0 || await ShowAsync("NeedDaemonReload").ConfigureAwait(false) == "yes")
+        if (files.ChangedPaths.Count > 0 || await ShowAsync("NeedDaemonReload").ConfigureAwait(false) == "yes")
             await RunAsync("daemon-reload").ConfigureAwait(false);
         await RunAsync("restart", Name).ConfigureAwait(false);
         return int.Parse(await ShowAsync("MainPID").ConfigureAwait(false), CultureInfo.InvariantCulture);

@@ -15,17 +15,17 @@ namespace Dcp.Cluster.Provisioning;
 internal static class Watchdog
 {
     private const string Device = "/dev/watchdog";
-    private const string Program = "/usr/sbin/sbd";
+    private const string SbdPath = "/usr/sbin/sbd";
     private const string BeginMarker = "# Begin of what 'dcp cluster join' has added.\n";
     private const string EndMarker = "# End of what 'dcp cluster join' has added.\n";
 
     /// <summary>Up to version 0.1.0, dcp wrote the whole file, which began with this line.</summary>
     private const string LegacyHeader = "# Written by 'dcp cluster join'.\n";
 
-    private static readonly string[] s_files = ["/etc/sysconfig/sbd", "/etc/default/sbd"];
+    private static readonly string[] s_settingsPaths = ["/etc/sysconfig/sbd", "/etc/default/sbd"];
 
     /// <summary>Debian's path, if the package has not created another one.</summary>
-    private static string SettingsPath => s_files.FirstOrDefault(File.Exists) ?? s_files[^1];
+    private static string SettingsPath => s_settingsPaths.FirstOrDefault(File.Exists) ?? s_settingsPaths[^1];
 
     internal static Task<bool> IsRunningAsync() => ExternalTool.SucceedsAsync(["pidof", "sbd"]);
 
@@ -35,8 +35,8 @@ internal static class Watchdog
     {
         if (bundle.WatchdogSeconds is null)
             return;
-        if (!File.Exists(Program))
-            throw new ClusterInputException($"fence = watchdog requires {Program} (package sbd)");
+        if (!File.Exists(SbdPath))
+            throw new ClusterInputException($"fence = watchdog requires {SbdPath} (package sbd)");
         if (!File.Exists(Device))
             throw new ClusterInputException(
                 $"fence = watchdog requires {Device}; load the driver for the hardware watchdog, or run "
@@ -53,13 +53,13 @@ internal static class Watchdog
     {
         if (bundle.WatchdogSeconds is { } seconds)
         {
-            var before = File.Exists(SettingsPath) ? File.ReadAllText(SettingsPath) : "";
-            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(before, seconds)), mode);
+            var oldText = File.Exists(SettingsPath) ? File.ReadAllText(SettingsPath) : "";
+            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(oldText, seconds)), mode);
         }
         else if (IsManaged)
         {
-            if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } others)
-                files.Write(SettingsPath, Encoding.UTF8.GetBytes(others), mode);
+            if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } otherLines)
+                files.Write(SettingsPath, Encoding.UTF8.GetBytes(otherLines), mode);
             else
                 files.Remove(SettingsPath);
             await ClusterDaemons.DisableWatchdogAsync().ConfigureAwait(false);
@@ -71,10 +71,10 @@ internal static class Watchdog
     {
         if (!IsManaged)
             return;
-        if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } others)
+        if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } otherLines)
             ClusterFiles.WriteAtomically(
                 SettingsPath,
-                Encoding.UTF8.GetBytes(others),
+                Encoding.UTF8.GetBytes(otherLines),
                 ClusterFiles.GetMode(SettingsPath)
             );
         else
@@ -82,20 +82,20 @@ internal static class Watchdog
     }
 
     /// <summary>
-    /// A file of settings with dcp's at its end. SBD and Pacemaker must have the same value of
+    /// Returns the file's text with dcp's settings appended. SBD and Pacemaker must have the same value of
     /// SBD_SYNC_RESOURCE_STARTUP. If only SBD assumes it, a normal stop of Pacemaker looks like a crash, and the host
     /// is reset.
     /// </summary>
-    internal static string WithSettings(string before, int seconds)
+    internal static string WithSettings(string oldText, int seconds)
     {
-        var others = WithoutSettings(before);
-        StringBuilder text = new(others);
-        if (others.Length > 0 && !others.EndsWith('\n'))
+        var otherLines = WithoutSettings(oldText);
+        StringBuilder text = new(otherLines);
+        if (otherLines.Length > 0 && !otherLines.EndsWith('\n'))
             text.Append('\n');
         text.Append(BeginMarker).Append("SBD_PACEMAKER=yes\nSBD_STARTMODE=always\nSBD_DELAY_START=no\n");
         text.Append("SBD_SYNC_RESOURCE_STARTUP=yes\n");
-        // SBD would use a shared disk, not only the watchdog.
-        if (others.Split('\n').Any(line => line.StartsWith("SBD_DEVICE=", StringComparison.Ordinal)))
+        // Clear a configured shared disk, so that SBD uses only the watchdog.
+        if (otherLines.Split('\n').Any(line => line.StartsWith("SBD_DEVICE=", StringComparison.Ordinal)))
             text.Append("SBD_DEVICE=\n");
         return text.Append(CultureInfo.InvariantCulture, $"SBD_WATCHDOG_DEV={Device}\nSBD_WATCHDOG_TIMEOUT={seconds}\n")
             .Append(EndMarker)
@@ -114,7 +114,9 @@ internal static class Watchdog
         return text[..begin] + (end < 0 ? "" : text[(end + EndMarker.Length)..]);
     }
 
-    /// <summary>A join has set up the watchdog here. If an administrator has done so, it is left alone.</summary>
+    /// <summary>
+    /// Whether 'dcp cluster join' has set up the watchdog here. An administrator's setup is left alone.
+    /// </summary>
     internal static bool IsManaged =>
         File.Exists(SettingsPath)
         && File.ReadAllText(SettingsPath) is var text

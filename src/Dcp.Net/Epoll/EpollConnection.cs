@@ -22,24 +22,24 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private EpollReactor _reactor;
     private ulong _token;
 
-    private bool _receiving;
-    private bool _stopping;
-    private bool _readable;
-    private bool _peerClosed;
+    private bool _isReceiving;
+    private bool _isStoppingReceive;
+    private bool _isReadable;
+    private bool _hasPeerClosed;
 
-    private Block? _sending;
+    private Block? _sendBlock;
     private int _sendStart;
     private int _sendEnd;
     private SocketError _sendError;
-    private bool _writable;
+    private bool _isWritable;
 
     /// <summary>
-    /// The kernel has refused to report the socket's events, for this reason. The connection then fails at once.
+    /// The error from adding the socket to epoll, if any. The connection then fails at once.
     /// </summary>
     private SocketError _watchError;
 
     private bool _isDeferred;
-    private bool _released;
+    private bool _isReleased;
 
     internal EpollConnection(EpollReactor reactor, int fd, AddressFamily family)
         : base(reactor, fd, family)
@@ -48,33 +48,34 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         Attach();
     }
 
-    public override bool CanHandOff => !_released;
+    public override bool IsPlainSocket => !_isReleased;
 
-    private bool CanReceive => _receiving && _readable && !_stopping && !_released;
+    private bool CanReceive => _isReceiving && _isReadable && !_isStoppingReceive && !_isReleased;
 
     private bool IsSendComplete =>
-        _sending is not null && (_sendStart == _sendEnd || _sendError != SocketError.Success);
+        _sendBlock is not null && (_sendStart == _sendEnd || _sendError != SocketError.Success);
 
     void IReadyHandler.OnReady(uint events)
     {
         if ((events & (Poller.Readable | CloseEvents)) != 0)
-            _readable = true;
+            _isReadable = true;
         if ((events & CloseEvents) != 0)
-            _peerClosed = true;
+            _hasPeerClosed = true;
         if ((events & (Poller.Writable | CloseEvents)) != 0)
-            _writable = true;
-        if (CanReceive || (_sending is not null && _writable))
+            _isWritable = true;
+        if (CanReceive || (_sendBlock is not null && _isWritable))
             Defer();
     }
 
     void IReadyHandler.Abandon()
     {
-        if (!_released)
+        if (!_isReleased)
             Abort();
     }
 
     /// <summary>
-    /// Does the possible work, and reports results. A report may move the connection away, so it comes last.
+    /// Sends and receives what it can. Results are reported last, because a callback may move the connection to another
+    /// reactor.
     /// </summary>
     internal void Process()
     {
@@ -85,24 +86,24 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
             RecordSendResult(count < 0 ? -Marshal.GetLastPInvokeError() : count);
         }
 
-        if (IsSendComplete || (_released && _sending is not null))
+        if (IsSendComplete || (_isReleased && _sendBlock is not null))
         {
-            if (_stopping || CanReceive)
+            if (_isStoppingReceive || CanReceive)
                 Defer();
             ReportSent();
         }
-        else if (_released)
+        else if (_isReleased)
         {
             return;
         }
         else if (_watchError != SocketError.Success)
         {
-            _receiving = _stopping = false;
-            OnFailed(_watchError, sending: false);
+            _isReceiving = _isStoppingReceive = false;
+            OnFailed(_watchError, isSendFailure: false);
         }
-        else if (_stopping)
+        else if (_isStoppingReceive)
         {
-            _receiving = _stopping = false;
+            _isReceiving = _isStoppingReceive = false;
             OnReceiveStopped();
         }
         else if (CanReceive)
@@ -111,46 +112,46 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         }
     }
 
-    /// <summary>True if these bytes can be sent now.</summary>
+    /// <summary>Gets the unsent bytes. False if nothing can be sent now.</summary>
     internal bool TryGetUnsent(out byte* data, out int length)
     {
-        var hasUnsent = _sending is not null && !IsSendComplete && _writable && !_released;
-        data = hasUnsent ? _sending!.Address + _sendStart : null;
+        var hasUnsent = _sendBlock is not null && !IsSendComplete && _isWritable && !_isReleased;
+        data = hasUnsent ? _sendBlock!.Address + _sendStart : null;
         length = _sendEnd - _sendStart;
         return hasUnsent;
     }
 
-    /// <summary>Notes the result of sending them: a number of bytes, or a negative errno.</summary>
+    /// <summary>Records the result of a send: a number of bytes, or a negative errno.</summary>
     internal void RecordSendResult(int result)
     {
         if (result >= 0)
             _sendStart += result;
         else if (result == -Errno.Again)
-            _writable = false;
+            _isWritable = false;
         else
             _sendError = Errno.ToSocketError(-result);
     }
 
     private protected override void StartReceive()
     {
-        _receiving = true;
-        if (_readable)
+        _isReceiving = true;
+        if (_isReadable)
             Defer();
     }
 
     private protected override void StopReceive()
     {
-        _stopping = true;
+        _isStoppingReceive = true;
         Defer();
     }
 
     private protected override void StartSend(Block block)
     {
-        _sending = block;
+        _sendBlock = block;
         _sendStart = block.Start;
         _sendEnd = block.End;
         _sendError = SocketError.Success;
-        if (_writable)
+        if (_isWritable)
             Defer();
     }
 
@@ -163,8 +164,8 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         _reactor.Unwatch(Handle, _token);
         _ = Libc.Close(Handle);
         Handle = -1;
-        _released = true;
-        if (_sending is not null)
+        _isReleased = true;
+        if (_sendBlock is not null)
             Defer();
         else
             _reactor.AddConnectionCount(-1);
@@ -172,26 +173,26 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
 
     private protected override void Detach()
     {
-        Debug.Assert(_sending is null && !_receiving && !_isDeferred, "operations are under way");
+        Debug.Assert(_sendBlock is null && !_isReceiving && !_isDeferred, "operations are under way");
         _reactor.Unwatch(Handle, _token);
         _reactor.AddConnectionCount(-1);
     }
 
     private protected override int DetachDescriptor()
     {
-        // The log may ask for the names later, when another socket may have the same number.
+        // Cache the peer's details now: the log may need them after the descriptor number is reused.
         _ = (RemoteEndPoint, LocalEndPoint, PeerUserId);
         Detach();
         var descriptor = Handle;
-        (Handle, _released) = (-1, true);
+        (Handle, _isReleased) = (-1, true);
         return descriptor;
     }
 
     private protected override void Attach()
     {
         _reactor = (EpollReactor)Reactor;
-        _readable = false;
-        _writable = true;
+        _isReadable = false;
+        _isWritable = true;
         _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _token);
         _reactor.AddConnectionCount(1);
         if (_watchError != SocketError.Success)
@@ -210,29 +211,30 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     {
         for (var i = 0; i < MaxReceivesPerTurn && CanReceive; i++)
         {
-            var count = (int)Libc.Receive(Handle, _reactor.Buffer, EpollReactor.BufferSize, Libc.MessageDontWait);
+            var count = (int)
+                Libc.Receive(Handle, _reactor.ReceiveBuffer, EpollReactor.BufferSize, Libc.MessageDontWait);
             var error = count < 0 ? Errno.ToSocketError(Marshal.GetLastPInvokeError()) : SocketError.Success;
             if (error == SocketError.WouldBlock)
             {
-                _readable = false;
+                _isReadable = false;
                 return;
             }
 
             if (error != SocketError.Success || count == 0)
             {
-                _receiving = false;
+                _isReceiving = false;
                 if (count == 0 && error == SocketError.Success)
                     OnInputEnded();
                 else
-                    OnFailed(error, sending: false);
+                    OnFailed(error, isSendFailure: false);
                 return;
             }
 
             // If the buffer was not filled, there is no more data, and new data is a new event. The exception is an end
             // that was already reported.
-            if (count < EpollReactor.BufferSize && !_peerClosed)
-                _readable = false;
-            OnReceived(_reactor.Buffer, count);
+            if (count < EpollReactor.BufferSize && !_hasPeerClosed)
+                _isReadable = false;
+            OnReceived(_reactor.ReceiveBuffer, count);
         }
 
         if (CanReceive)
@@ -241,17 +243,17 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
 
     private void ReportSent()
     {
-        var released = _released;
-        var block = _sending!;
+        var wasReleased = _isReleased;
+        var block = _sendBlock!;
         var (count, error) = (_sendStart - block.Start, _sendError);
-        if (released && _sendStart < _sendEnd)
+        if (wasReleased && _sendStart < _sendEnd)
             error = SocketError.OperationAborted;
-        _sending = null;
-        if (released)
+        _sendBlock = null;
+        if (wasReleased)
             _reactor.AddConnectionCount(-1);
         if (error == SocketError.Success)
             OnSent(count);
         else
-            OnFailed(error, sending: true);
+            OnFailed(error, isSendFailure: true);
     }
 }

@@ -13,7 +13,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     private readonly int _fd;
     private readonly AddressFamily _family;
     private ulong _token;
-    private bool _accepting;
+    private bool _isAccepting;
 
     internal EpollListener(
         EpollTransport transport,
@@ -35,7 +35,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     void IReadyHandler.OnReady(uint events)
     {
         // A failed accept takes longer than a poll, and a process that shares the socket may have made it block.
-        for (var i = 0; i < MaxAcceptsPerTurn && _accepting && (i == 0 || Socket.Poll(0, SelectMode.SelectRead)); i++)
+        for (var i = 0; i < MaxAcceptsPerTurn && _isAccepting && (i == 0 || Socket.Poll(0, SelectMode.SelectRead)); i++)
         {
             var descriptor = Libc.Accept(_fd, null, null, Libc.AcceptFlags);
             var errno = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
@@ -54,7 +54,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     private protected override void StartAccepting()
     {
         Socket.Blocking = false;
-        _accepting = true;
+        _isAccepting = true;
         if (_reactor.Watch(_fd, Poller.Readable, this, out _token) is SocketError.Success)
             return;
         Unwatch();
@@ -69,7 +69,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
 
     private protected override void StopAccepting()
     {
-        if (_accepting)
+        if (_isAccepting)
             Unwatch();
         CompleteUnbind();
     }
@@ -79,7 +79,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
 
     private void Unwatch()
     {
-        _accepting = false;
+        _isAccepting = false;
         _reactor.Unwatch(_fd, _token);
     }
 }

@@ -18,14 +18,14 @@ internal sealed unsafe class EpollReactor : KernelReactor
     private readonly SendBatch _batch = new();
     private readonly SlotTable<IReadyHandler> _slots = new();
     private List<EpollConnection> _deferred = new(64);
-    private List<EpollConnection> _processing = new(64);
+    private List<EpollConnection> _deferredInProgress = new(64);
 
     internal EpollReactor(int index, TimeProvider clock)
         : base(index, clock) { }
 
-    internal byte* Buffer { get; } = (byte*)NativeMemory.Alloc(BufferSize);
+    internal byte* ReceiveBuffer { get; } = (byte*)NativeMemory.Alloc(BufferSize);
 
-    private protected override int OpenHandles => _slots.Count;
+    private protected override int OpenHandleCount => _slots.Count;
 
     private protected override bool HasWork => _deferred.Count > 0;
 
@@ -33,7 +33,7 @@ internal sealed unsafe class EpollReactor : KernelReactor
         EndPoint endPoint,
         SocketSettings settings,
         TimeSpan timeout
-    ) => EpollConnect.Start(this, endPoint, settings, timeout);
+    ) => EpollConnectAttempt.Start(this, endPoint, settings, timeout);
 
     internal override Connection OpenDescriptor(int descriptor)
     {
@@ -42,8 +42,8 @@ internal sealed unsafe class EpollReactor : KernelReactor
     }
 
     /// <summary>
-    /// Reports the descriptor's events to the handler, until it is removed. After an error, the kernel has refused and
-    /// there will be no events, but the handler still has to be removed.
+    /// Reports the descriptor's events to the handler, until it is removed. If this returns an error, there will be no
+    /// events, but the caller must still call Unwatch.
     /// </summary>
     internal SocketError Watch(int fd, uint events, IReadyHandler handler, out ulong token)
     {
@@ -66,7 +66,7 @@ internal sealed unsafe class EpollReactor : KernelReactor
     {
         _epoll.Dispose();
         _batch.Dispose();
-        NativeMemory.Free(Buffer);
+        NativeMemory.Free(ReceiveBuffer);
         base.Dispose();
     }
 
@@ -78,10 +78,10 @@ internal sealed unsafe class EpollReactor : KernelReactor
 
     private protected override void CompleteSends() => RunDeferred();
 
-    private protected override void Wait(long timeout)
+    private protected override void Wait(long timeoutNs)
     {
         // Rounded up, because a timer may be late, but a loop that wakes too early would spin until the timer is due.
-        var count = _epoll.Wait(timeout < 0 ? -1 : (int)Math.Min((timeout + 999_999) / 1_000_000, int.MaxValue));
+        var count = _epoll.Wait(timeoutNs < 0 ? -1 : (int)Math.Min((timeoutNs + 999_999) / 1_000_000, int.MaxValue));
         SyscallCount = _epoll.WaitCount;
         OnWoken();
         for (var i = 0; i < count; i++)
@@ -108,11 +108,11 @@ internal sealed unsafe class EpollReactor : KernelReactor
     /// </summary>
     private void RunDeferred()
     {
-        (_processing, _deferred) = (_deferred, _processing);
-        _batch.Send(_processing);
-        foreach (var connection in _processing)
+        (_deferredInProgress, _deferred) = (_deferred, _deferredInProgress);
+        _batch.Send(_deferredInProgress);
+        foreach (var connection in _deferredInProgress)
             connection.Process();
-        _processing.Clear();
+        _deferredInProgress.Clear();
     }
 
     private void ClearWake()

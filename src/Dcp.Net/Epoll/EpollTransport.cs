@@ -10,9 +10,9 @@ internal sealed class EpollTransport(EpollReactor[] reactors, Action<string>? lo
 {
     public override string Name => "sockets";
 
-    internal static EpollTransport Start(int reactors, TimeProvider clock, Action<string>? log)
+    internal static EpollTransport Start(int reactorCount, TimeProvider clock, Action<string>? log)
     {
-        var started = Enumerable.Range(0, reactors).Select(index => new EpollReactor(index, clock)).ToArray();
+        var started = Enumerable.Range(0, reactorCount).Select(index => new EpollReactor(index, clock)).ToArray();
         foreach (var reactor in started)
             reactor.Start();
         return new EpollTransport(started, log);

@@ -5,7 +5,7 @@ using Dcp.Net.Interop;
 namespace Dcp.Net.Epoll;
 
 /// <summary>
-/// The kernel's list of ready descriptors. .NET's own event loop (in <c>SocketAsyncEngine</c>) runs its callbacks on
+/// An epoll instance. .NET's own event loop (in <c>SocketAsyncEngine</c>) runs its callbacks on
 /// the thread pool, or, with a switch for the whole process, on one thread for all sockets of all libraries. An event
 /// loop of dcp's own needs neither.
 /// </summary>
@@ -22,14 +22,14 @@ internal sealed unsafe class Poller : IDisposable
     /// </summary>
     internal const uint EdgeTriggered = 1u << 31;
 
-    private const int Capacity = 512;
+    private const int MaxEvents = 512;
 
     /// <summary><c>struct epoll_event</c> is packed on x64 only.</summary>
     private static readonly int s_dataOffset = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
     private static readonly int s_eventSize = s_dataOffset + sizeof(ulong);
 
     private readonly int _fd = Libc.EpollCreate(Libc.EpollCloseOnExec);
-    private readonly byte* _events = (byte*)NativeMemory.Alloc((nuint)(Capacity * s_eventSize));
+    private readonly byte* _events = (byte*)NativeMemory.Alloc((nuint)(MaxEvents * s_eventSize));
 
     /// <summary>The number of calls of <c>epoll_wait</c>.</summary>
     internal long WaitCount { get; private set; }
@@ -40,10 +40,10 @@ internal sealed unsafe class Poller : IDisposable
     /// </summary>
     internal SocketError Add(int fd, uint events, ulong userData)
     {
-        var change = stackalloc byte[s_eventSize];
-        *(uint*)change = events;
-        *(ulong*)(change + s_dataOffset) = userData;
-        return Libc.EpollControl(_fd, Libc.EpollAdd, fd, change) == 0
+        var epollEvent = stackalloc byte[s_eventSize];
+        *(uint*)epollEvent = events;
+        *(ulong*)(epollEvent + s_dataOffset) = userData;
+        return Libc.EpollControl(_fd, Libc.EpollAdd, fd, epollEvent) == 0
             ? SocketError.Success
             : Errno.ToSocketError(Marshal.GetLastSystemError());
     }
@@ -55,12 +55,12 @@ internal sealed unsafe class Poller : IDisposable
     }
 
     /// <summary>
-    /// Returns the number of events, after at most <paramref name="timeout"/> milliseconds (negative: without limit).
+    /// Returns the number of events, after at most <paramref name="timeoutMs"/> milliseconds (negative: without limit).
     /// </summary>
-    internal int Wait(int timeout)
+    internal int Wait(int timeoutMs)
     {
         WaitCount++;
-        var count = Libc.EpollWait(_fd, _events, Capacity, timeout);
+        var count = Libc.EpollWait(_fd, _events, MaxEvents, timeoutMs);
         if (count >= 0)
             return count;
         var errno = Marshal.GetLastPInvokeError();

@@ -32,7 +32,9 @@ internal sealed unsafe class SendBatch : IDisposable
             _context = context;
     }
 
-    /// <summary>Sends the output that waits in these connections. They send what is left themselves.</summary>
+    /// <summary>
+    /// Sends the output that waits in these connections. Each connection later sends any remainder itself.
+    /// </summary>
     internal void Send(List<EpollConnection> connections)
     {
         if (_context == 0 || connections.Count < 2)
@@ -67,17 +69,17 @@ internal sealed unsafe class SendBatch : IDisposable
 
     private void Submit()
     {
-        var list = stackalloc Request*[Capacity];
+        var requestPointers = stackalloc Request*[Capacity];
         var results = stackalloc Result[Capacity];
         for (var i = 0; i < _count; i++)
-            list[i] = _requests + i;
-        var left = _count < 2 ? 0 : Libc.Syscall(s_syscalls.Submit, _context, _count, (long)list, 0, 0);
-        while (left > 0)
+            requestPointers[i] = _requests + i;
+        var remaining = _count < 2 ? 0 : Libc.Syscall(s_syscalls.Submit, _context, _count, (long)requestPointers, 0, 0);
+        while (remaining > 0)
         {
-            var completed = Libc.Syscall(s_syscalls.GetEvents, _context, left, left, (long)results, 0);
+            var completed = Libc.Syscall(s_syscalls.GetEvents, _context, remaining, remaining, (long)results, 0);
             if (completed < 0 && Marshal.GetLastPInvokeError() is var errno and not Errno.Interrupted)
                 throw new IOException($"io_getevents: {Marshal.GetPInvokeErrorMessage(errno)}");
-            for (var i = 0; i < completed; i++, left--)
+            for (var i = 0; i < completed; i++, remaining--)
                 _connections[results[i].Index].RecordSendResult((int)results[i].Count);
         }
 

@@ -14,7 +14,7 @@ internal abstract class KernelListener<T> : Listener
     private static readonly TimeSpan AcceptBackoff = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// The shortest time between log lines. A listener at its limit opens and closes with every client that
+    /// The shortest time between log lines. A listener at its limit resumes and pauses again whenever a client
     /// disconnects.
     /// </summary>
     private static readonly TimeSpan MinLogInterval = TimeSpan.FromSeconds(10);
@@ -25,10 +25,10 @@ internal abstract class KernelListener<T> : Listener
     /// The Unix socket's file that has to be removed with the socket; null if the socket itself does that, because it
     /// has created the file.
     /// </summary>
-    private readonly string? _file;
+    private readonly string? _socketFilePath;
 
     private readonly Action<Connection> _onAccepted;
-    private readonly TaskCompletionSource _unbound = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _unbindCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ReactorTimer? _pauseTimer;
     private long? _lastLoggedAt;
     private RoundRobinIndex _roundRobin;
@@ -42,12 +42,12 @@ internal abstract class KernelListener<T> : Listener
         Action<Connection> onAccepted
     )
     {
-        ClientCeiling = FileLimit.GetClientCeiling(settings.UsesReserve);
+        ClientDescriptorCeiling = FileLimit.GetClientCeiling(settings.UsesDescriptorReserve);
         _transport = transport;
         _onAccepted = onAccepted;
         Socket = socket;
         LocalEndPoint = socket.LocalEndPoint!;
-        _file = SocketFactory.GetOwnedFile(LocalEndPoint, settings);
+        _socketFilePath = SocketFactory.GetOwnedFile(LocalEndPoint, settings);
     }
 
     public override EndPoint LocalEndPoint { get; }
@@ -58,8 +58,8 @@ internal abstract class KernelListener<T> : Listener
 
     private protected bool IsUnbinding { get; private set; }
 
-    /// <summary>The first descriptor that is not for clients.</summary>
-    private protected int ClientCeiling { get; }
+    /// <summary>The lowest descriptor number that clients must not use.</summary>
+    private protected int ClientDescriptorCeiling { get; }
 
     public override void Start() =>
         _transport
@@ -75,7 +75,7 @@ internal abstract class KernelListener<T> : Listener
     public override ValueTask UnbindAsync()
     {
         _transport.KernelReactors[0].Post(Unbind);
-        return new(_unbound.Task);
+        return new(_unbindCompletion.Task);
     }
 
     public override ValueTask HandOffAsync()
@@ -109,7 +109,7 @@ internal abstract class KernelListener<T> : Listener
             StartConnection(target, acceptedSocket);
         else
             target.Post(() => StartConnection(target, acceptedSocket));
-        if (descriptor < ClientCeiling || IsLowOnDescriptors || IsUnbinding)
+        if (descriptor < ClientDescriptorCeiling || IsLowOnDescriptors || IsUnbinding)
             return;
         IsLowOnDescriptors = true;
         SuspendAccepting();
@@ -157,17 +157,17 @@ internal abstract class KernelListener<T> : Listener
             DeleteFile();
         }
 
-        _unbound.SetResult();
+        _unbindCompletion.SetResult();
     }
 
     /// <summary>Removes the file, if possible: its directory may be gone, or write permission may be missing.</summary>
     private void DeleteFile()
     {
-        if (_file is null)
+        if (_socketFilePath is null)
             return;
         try
         {
-            File.Delete(_file);
+            File.Delete(_socketFilePath);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -177,7 +177,7 @@ internal abstract class KernelListener<T> : Listener
 
     private void Resume()
     {
-        if (!FileLimit.HasFreeBelow(ClientCeiling))
+        if (!FileLimit.HasFreeBelow(ClientDescriptorCeiling))
         {
             Pause(SocketError.TooManyOpenSockets);
             return;

@@ -12,12 +12,12 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     /// <summary>Limit for the time that a stopping reactor waits for pending operations.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _threadExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly double _nanosecondsPerTick;
-    private QueuedSend[] _sends = new QueuedSend[64];
+    private QueuedSend[] _queuedSends = new QueuedSend[64];
     private int _sendCount;
-    private int _sleeping;
-    private TaskCompletionSource? _drained;
+    private int _sleepFlag;
+    private TaskCompletionSource? _drainCompletion;
     private long _drainDeadline;
     private bool _stopRequested;
 
@@ -28,23 +28,25 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
         _nanosecondsPerTick = 1e9 / clock.TimestampFrequency;
     }
 
-    internal bool IsStopping => _drained is not null;
+    internal bool IsStopping => _drainCompletion is not null;
 
     /// <summary>An eventfd that becomes readable when a sleeping loop has to check for posted work.</summary>
     private protected int WakeFd { get; }
 
     /// <summary>The number of open connections, listeners and connection attempts.</summary>
-    private protected abstract int OpenHandles { get; }
+    private protected abstract int OpenHandleCount { get; }
 
     internal void Start() => new Thread(Run) { Name = $"dcp-reactor-{Index}", IsBackground = true }.Start();
 
-    /// <summary>Aborts everything on this reactor. Completes when it is gone. Any thread.</summary>
+    /// <summary>
+    /// Aborts everything on this reactor. Completes when all handles are closed, or after a timeout. Any thread.
+    /// </summary>
     internal Task DrainAsync()
     {
         TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
-            _drained = drained;
+            _drainCompletion = drained;
             _drainDeadline = Clock.GetTimestamp() + ToTicks(DrainTimeout);
         });
         return drained.Task;
@@ -54,16 +56,16 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     internal Task StopAsync()
     {
         Post(() => _stopRequested = true);
-        return _ended.Task;
+        return _threadExited.Task;
     }
 
     internal void AddConnectionCount(int delta) => ConnectionCount += delta;
 
     internal override void QueueSend(Connection connection)
     {
-        if (_sendCount == _sends.Length)
-            Array.Resize(ref _sends, _sendCount * 2);
-        _sends[_sendCount++] = new QueuedSend(connection);
+        if (_sendCount == _queuedSends.Length)
+            Array.Resize(ref _queuedSends, _sendCount * 2);
+        _queuedSends[_sendCount++] = new QueuedSend(connection);
     }
 
     public virtual void Dispose() => _ = Libc.Close(WakeFd);
@@ -72,10 +74,10 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     private protected abstract void Initialize();
 
     /// <summary>
-    /// Waits for events, at most <paramref name="timeout"/> nanoseconds (0: not at all, negative: without limit), and
+    /// Waits for events, at most <paramref name="timeoutNs"/> nanoseconds (0: not at all, negative: without limit), and
     /// calls <see cref="OnWoken"/>, then the events' handlers.
     /// </summary>
-    private protected abstract void Wait(long timeout);
+    private protected abstract void Wait(long timeoutNs);
 
     /// <summary>Reports the results of this turn's sends, if they are known at once.</summary>
     private protected virtual void CompleteSends() { }
@@ -89,7 +91,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     /// <summary>The wait is over.</summary>
     private protected void OnWoken()
     {
-        _sleeping = 0;
+        _sleepFlag = 0;
         TurnCount++;
         UpdateNow();
     }
@@ -98,7 +100,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     {
         // Paired with the fence in Turn: either the loop sees the posted work, or this thread sees that it sleeps.
         Interlocked.MemoryBarrier();
-        if (IsCurrent || _sleeping == 0 || Interlocked.Exchange(ref _sleeping, 0) == 0)
+        if (IsCurrent || _sleepFlag == 0 || Interlocked.Exchange(ref _sleepFlag, 0) == 0)
             return;
         ulong increment = 1;
         _ = Libc.Write(WakeFd, &increment, sizeof(ulong));
@@ -111,7 +113,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
             using (Enter())
             {
                 Initialize();
-                while (!_stopRequested || HasPosted || (OpenHandles > 0 && Now < _drainDeadline))
+                while (!_stopRequested || HasPosted || (OpenHandleCount > 0 && Now < _drainDeadline))
                     RunTurn();
             }
         }
@@ -121,7 +123,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
             Environment.FailFast($"dcp-reactor-{Index} failed: {e.Message}", e);
         }
 
-        _ended.SetResult();
+        _threadExited.SetResult();
     }
 
     private void RunTurn()
@@ -133,7 +135,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
         FlushSends();
         CompleteSends();
 
-        _sleeping = 1;
+        _sleepFlag = 1;
         Interlocked.MemoryBarrier();
         Wait(HasPosted || HasReady || HasWork || _sendCount > 0 ? 0 : GetTimeUntilNextTimer());
         RunReady();
@@ -141,19 +143,19 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
 
     private void FlushSends()
     {
-        // The list may grow meanwhile, by connections that are below others.
+        // The list may grow meanwhile: a layered connection, such as TLS, queues its inner connection.
         for (var i = 0; i < _sendCount; i++)
         {
-            _sends[i].Connection.SendQueued();
-            _sends[i] = default;
+            _queuedSends[i].Connection.SendQueuedOutput();
+            _queuedSends[i] = default;
         }
 
         _sendCount = 0;
     }
 
     /// <summary>
-    /// Nanoseconds since the beginning of this turn. So a timer may be late by as long as the turn took, which saves
-    /// a clock read.
+    /// Nanoseconds until the next timer, measured from the start of this turn. That saves a clock read, but a timer may
+    /// be late by the turn's duration.
     /// </summary>
     private long GetTimeUntilNextTimer()
     {
@@ -168,8 +170,8 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     private void Drain()
     {
         AbandonAll();
-        if (OpenHandles == 0 || Now >= _drainDeadline)
-            _drained!.TrySetResult();
+        if (OpenHandleCount == 0 || Now >= _drainDeadline)
+            _drainCompletion!.TrySetResult();
     }
 
     /// <summary>

@@ -4,7 +4,7 @@ namespace Dcp.Net.Interop;
 internal abstract class KernelTransport(KernelReactor[] reactors, Action<string>? log) : Transport
 {
     private readonly Lock _lock = new();
-    private Task? _stopped;
+    private Task? _stopTask;
 
     public override IReadOnlyList<Reactor> Reactors => reactors;
 
@@ -15,12 +15,12 @@ internal abstract class KernelTransport(KernelReactor[] reactors, Action<string>
     public override ValueTask DisposeAsync()
     {
         lock (_lock)
-            return new(_stopped ??= StopAsync());
+            return new(_stopTask ??= StopAsync());
     }
 
     private async Task StopAsync()
     {
-        // All drain before any stops: a connection may be on its way from one to another.
+        // Drain all reactors before stopping any, because a connection may be moving between them.
         await Task.WhenAll(reactors.Select(reactor => reactor.DrainAsync())).ConfigureAwait(false);
         await Task.WhenAll(reactors.Select(reactor => reactor.StopAsync())).ConfigureAwait(false);
         foreach (var reactor in reactors)

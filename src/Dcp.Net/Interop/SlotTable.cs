@@ -4,7 +4,7 @@ namespace Dcp.Net.Interop;
 /// Maps the user data of kernel events to their handlers: generation (32 bits), slot (24), and 8 bits for the user.
 /// Because of the generation, a late event finds no handler, instead of the slot's next one.
 /// </summary>
-/// <param name="generation">The generation before the first one of each slot. Tests begin near the end.</param>
+/// <param name="generation">The initial generation of each slot. Tests set it close to the wraparound.</param>
 internal sealed class SlotTable<T>(uint generation = 0)
     where T : class
 {
@@ -12,22 +12,22 @@ internal sealed class SlotTable<T>(uint generation = 0)
     private const int GenerationShift = 32;
     private const uint IndexMask = 0xFFFFFF;
 
-    private readonly Stack<int> _free = new();
+    private readonly Stack<int> _freeIndexes = new();
     private Slot[] _slots = new Slot[64];
-    private int _used;
+    private int _allocatedCount;
 
-    internal int Count => _used - _free.Count;
+    internal int Count => _allocatedCount - _freeIndexes.Count;
 
     /// <summary>Adds a handler. The token is its user data, with 0 in the lowest 8 bits.</summary>
     internal ulong Add(T handler)
     {
-        if (!_free.TryPop(out var index))
+        if (!_freeIndexes.TryPop(out var index))
         {
-            if (_used > IndexMask)
+            if (_allocatedCount > IndexMask)
                 throw new InvalidOperationException("No slot is left on this event loop.");
-            if (_used == _slots.Length)
-                Array.Resize(ref _slots, _used * 2);
-            index = _used++;
+            if (_allocatedCount == _slots.Length)
+                Array.Resize(ref _slots, _allocatedCount * 2);
+            index = _allocatedCount++;
             _slots[index].Generation = generation;
         }
 
@@ -42,7 +42,7 @@ internal sealed class SlotTable<T>(uint generation = 0)
     internal T? Find(ulong userData)
     {
         var index = (int)((userData >> IndexShift) & IndexMask);
-        if (index >= _used)
+        if (index >= _allocatedCount)
             return null;
         ref var slot = ref _slots[index];
         return slot.Generation == (uint)(userData >> GenerationShift) ? slot.Handler : null;
@@ -52,11 +52,11 @@ internal sealed class SlotTable<T>(uint generation = 0)
     {
         var index = (int)((token >> IndexShift) & IndexMask);
         _slots[index].Handler = null;
-        _free.Push(index);
+        _freeIndexes.Push(index);
     }
 
     /// <summary>A copy of all handlers, for the end of the reactor.</summary>
-    internal T[] Snapshot() => [.. _slots.Take(_used).Select(slot => slot.Handler).OfType<T>()];
+    internal T[] Snapshot() => [.. _slots.Take(_allocatedCount).Select(slot => slot.Handler).OfType<T>()];
 
     private struct Slot
     {

@@ -36,13 +36,14 @@ internal static unsafe class SocketAddresses
 
     private static EndPoint Parse(byte* bytes, uint length, AddressFamily family)
     {
-        // Each login has one of these: the family, then the port and the address in network order.
+        // Fast path for IPv4, as this runs at each login. The layout is the family, then the port and the address in
+        // network order.
         if (family == AddressFamily.InterNetwork)
             return new IPEndPoint(new IPAddress(new ReadOnlySpan<byte>(bytes + 4, 4)), (bytes[2] << 8) | bytes[3]);
         SocketAddress address = new(family, (int)length);
         new ReadOnlySpan<byte>(bytes, (int)length).CopyTo(address.Buffer.Span);
-        EndPoint kind =
+        EndPoint prototype =
             family == AddressFamily.Unix ? new UnixDomainSocketEndPoint("\0") : new IPEndPoint(IPAddress.Any, 0);
-        return kind.Create(address);
+        return prototype.Create(address);
     }
 }

@@ -76,7 +76,7 @@ internal static class SocketFactory
         return socket;
     }
 
-    /// <summary>The file that belongs to the listener of such a socket.</summary>
+    /// <summary>The file of an adopted Unix socket, if the listener has to remove it; otherwise null.</summary>
     internal static string? GetOwnedFile(EndPoint endPoint, ListenSettings settings) =>
         settings is { Descriptor: not null, OwnsFile: true } ? GetUnixPath(endPoint) : null;
 
@@ -171,8 +171,8 @@ internal static class SocketFactory
     }
 
     /// <summary>
-    /// Checks whether a file is a socket. Only a socket cannot be opened because of a missing device, while connecting
-    /// fails for any other file too.
+    /// Checks whether a file is a socket. Opening a socket file fails with ENXIO. A refused connect proves nothing, as
+    /// it happens with any other file too.
     /// </summary>
     private static bool IsSocket(string path)
     {

@@ -7,7 +7,7 @@ namespace Dcp.Net.Tls;
 /// <param name="authorities">Null for the system's authorities.</param>
 /// <param name="isServerCertificate">The certificate is a server's, not a client's.</param>
 internal sealed class CertificateVerifier(
-    TlsVerifyMode check,
+    TlsVerifyMode verifyMode,
     X509Certificate2Collection? authorities,
     bool isServerCertificate
 )
@@ -38,8 +38,8 @@ internal sealed class CertificateVerifier(
                 TlsFailure.Certificate,
                 $"the certificate ({certificate.Subject}) is not trusted: {string.Join("; ", reasons)}",
                 chain.ChainStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid))
-                    ? VerifyResult.Expired
-                    : VerifyResult.UnknownIssuer
+                    ? VerifyResult.ExpiredCode
+                    : VerifyResult.UnknownIssuerCode
             );
         }
 
@@ -48,12 +48,12 @@ internal sealed class CertificateVerifier(
             { } weakness
         )
             return weakness;
-        if (check == TlsVerifyMode.Authority || host is null || certificate.MatchesHostname(host))
+        if (verifyMode == TlsVerifyMode.Authority || host is null || certificate.MatchesHostname(host))
             return VerifyResult.Valid;
         return new VerifyResult(
             TlsFailure.Name,
             $"the certificate ({certificate.Subject}) does not match host name {host}",
-            VerifyResult.WrongName
+            VerifyResult.WrongNameCode
         );
     }
 }

@@ -16,15 +16,15 @@ internal static unsafe partial class OpenSsl
     internal const int VerifyPeer = 1;
     internal const int FailWithoutCertificate = 2;
 
-    internal const int ExtraChainCertificate = 14;
+    internal const int AddChainCertificateCommand = 14;
     internal const int ModeCommand = 33;
-    internal const int SessionCacheMode = 44;
-    internal const int ServerName = 55;
-    private const int SetGroups = 92;
-    internal const int AutomaticDh = 118;
-    internal const int MinVersion = 123;
-    internal const int MaxVersion = 124;
-    internal const int GetMinVersion = 130;
+    internal const int SetSessionCacheModeCommand = 44;
+    internal const int SetServerNameCommand = 55;
+    private const int SetGroupsCommand = 92;
+    internal const int SetAutomaticDhCommand = 118;
+    internal const int SetMinVersionCommand = 123;
+    internal const int SetMaxVersionCommand = 124;
+    internal const int GetMinVersionCommand = 130;
 
     /// <summary>An idle connection holds no buffer in OpenSSL.</summary>
     internal const int ReleaseBuffers = 0x10;
@@ -38,13 +38,13 @@ internal static unsafe partial class OpenSsl
     internal const ulong NoTls11 = 1UL << 28;
     internal const ulong NoTls13 = 1UL << 29;
 
-    internal const int GetTag = 0x10;
-    internal const int SetTag = 0x11;
+    internal const int GetTagCommand = 0x10;
+    internal const int SetTagCommand = 0x11;
 
     private const string Ssl = "libssl";
     private const string Crypto = "libcrypto";
 
-    private static readonly string[] s_versions = [".so.3", ".so.1.1", ".so"];
+    private static readonly string[] s_librarySuffixes = [".so.3", ".so.1.1", ".so"];
 
     private static readonly Lazy<string?> s_loadError = new(Load);
 
@@ -269,11 +269,11 @@ internal static unsafe partial class OpenSsl
     [LibraryImport(Crypto, EntryPoint = "EVP_CIPHER_CTX_free")]
     internal static partial void FreeCipher(nint cipher);
 
-    /// <summary>With the kind and the key, for which OpenSSL may have to search.</summary>
+    /// <summary>Sets the algorithm and the key. May be slow, because OpenSSL looks the algorithm up.</summary>
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherInit_ex")]
     internal static partial int SetCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int encrypt);
 
-    /// <summary>With only the next nonce.</summary>
+    /// <summary>Sets only the next nonce.</summary>
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherInit_ex")]
     [SuppressGCTransition]
     internal static partial int StartCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int encrypt);
@@ -299,7 +299,7 @@ internal static unsafe partial class OpenSsl
     internal static bool TrySetCurves(nint context, string names)
     {
         fixed (byte* list = Encoding.UTF8.GetBytes(names + '\0'))
-            return ControlContext(context, SetGroups, 0, (nint)list) == 1;
+            return ControlContext(context, SetGroupsCommand, 0, (nint)list) == 1;
     }
 
     /// <summary>The first error on this thread since <see cref="ClearErrors"/>, in OpenSSL's words.</summary>
@@ -329,14 +329,14 @@ internal static unsafe partial class OpenSsl
         NativeLibrary.SetDllImportResolver(typeof(OpenSsl).Assembly, static (name, _, _) => ResolveLibrary(name));
         return ResolveLibrary(Ssl) != 0 && ResolveLibrary(Crypto) != 0
             ? null
-            : $"TLS requires the system's OpenSSL: could not load {Ssl}{s_versions[0]}";
+            : $"TLS requires the system's OpenSSL: could not load {Ssl}{s_librarySuffixes[0]}";
     }
 
     private static nint ResolveLibrary(string name)
     {
         if (name is not (Ssl or Crypto))
             return 0;
-        foreach (var version in s_versions)
+        foreach (var version in s_librarySuffixes)
         {
             if (NativeLibrary.TryLoad(name + version, out var library))
                 return library;

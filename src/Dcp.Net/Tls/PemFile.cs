@@ -59,7 +59,7 @@ internal static class PemFile
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
             problems.Add(
-                IsKey(certificate, text)
+                HasKeyOfSameAlgorithm(certificate, text)
                     ? $"{keyFile}: the private key does not match the certificate in {certificateFile}"
                     : $"{keyFile}: the private key is invalid or of the wrong type for {certificateFile}"
             );
@@ -68,7 +68,7 @@ internal static class PemFile
     }
 
     /// <summary>The text contains a readable key of the certificate's kind.</summary>
-    private static bool IsKey(X509Certificate2 certificate, string text)
+    private static bool HasKeyOfSameAlgorithm(X509Certificate2 certificate, string text)
     {
         using AsymmetricAlgorithm? key =
             certificate.GetRSAPublicKey() is not null ? RSA.Create()

@@ -54,14 +54,14 @@ internal sealed unsafe class RecordKey : IDisposable
         var nonce = stackalloc byte[NonceSize];
         WriteNextNonce(nonce);
         int written;
-        fixed (byte* first = record)
+        fixed (byte* start = record)
         {
-            var body = first + TlsRecord.HeaderSize;
+            var body = start + TlsRecord.HeaderSize;
             return OpenSsl.StartCipher(_cipher, 0, 0, null, nonce, -1) == 1
-                && OpenSsl.Authenticate(_cipher, null, &written, first, TlsRecord.HeaderSize) == 1
+                && OpenSsl.Authenticate(_cipher, null, &written, start, TlsRecord.HeaderSize) == 1
                 && OpenSsl.UpdateCipher(_cipher, body, &written, body, count) == 1
                 && OpenSsl.FinalizeCipher(_cipher, body + count, &written) == 1
-                && OpenSsl.ControlCipher(_cipher, OpenSsl.GetTag, TlsRecord.TagSize, body + count) == 1;
+                && OpenSsl.ControlCipher(_cipher, OpenSsl.GetTagCommand, TlsRecord.TagSize, body + count) == 1;
         }
     }
 
@@ -72,14 +72,14 @@ internal sealed unsafe class RecordKey : IDisposable
         var nonce = stackalloc byte[NonceSize];
         WriteNextNonce(nonce);
         int written;
-        fixed (byte* first = record)
+        fixed (byte* start = record)
         fixed (byte* plain = target)
         {
-            var body = first + TlsRecord.HeaderSize;
+            var body = start + TlsRecord.HeaderSize;
             return OpenSsl.StartCipher(_cipher, 0, 0, null, nonce, -1) == 1
-                && OpenSsl.Authenticate(_cipher, null, &written, first, TlsRecord.HeaderSize) == 1
+                && OpenSsl.Authenticate(_cipher, null, &written, start, TlsRecord.HeaderSize) == 1
                 && OpenSsl.UpdateCipher(_cipher, plain, &written, body, count) == 1
-                && OpenSsl.ControlCipher(_cipher, OpenSsl.SetTag, TlsRecord.TagSize, body + count) == 1
+                && OpenSsl.ControlCipher(_cipher, OpenSsl.SetTagCommand, TlsRecord.TagSize, body + count) == 1
                 && OpenSsl.FinalizeCipher(_cipher, plain + count, &written) == 1;
         }
     }
@@ -99,9 +99,9 @@ internal sealed unsafe class RecordKey : IDisposable
         Suite.ExpandLabel(Secret, "iv"u8, nonce);
         _nonceHead = BinaryPrimitives.ReadUInt32BigEndian(nonce);
         _nonceTail = BinaryPrimitives.ReadUInt64BigEndian(nonce[sizeof(uint)..]);
-        fixed (byte* first = key)
+        fixed (byte* start = key)
         {
-            if (OpenSsl.SetCipher(_cipher, Suite.Cipher, 0, first, null, _encrypts ? 1 : 0) != 1)
+            if (OpenSsl.SetCipher(_cipher, Suite.Cipher, 0, start, null, _encrypts ? 1 : 0) != 1)
                 throw new CryptographicException($"OpenSSL has no cipher for {Suite.Id}");
         }
 

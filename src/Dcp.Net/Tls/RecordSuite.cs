@@ -14,13 +14,13 @@ internal sealed class RecordSuite
         new(TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256, OpenSsl.ChaCha20Poly1305, 32, HashAlgorithmName.SHA256),
     ];
 
-    private readonly Func<nint> _cipher;
+    private readonly Func<nint> _getCipher;
     private readonly HashAlgorithmName _hash;
 
     private RecordSuite(TlsCipherSuite id, Func<nint> cipher, int keySize, HashAlgorithmName hash)
     {
         Id = id;
-        _cipher = cipher;
+        _getCipher = cipher;
         KeySize = keySize;
         _hash = hash;
     }
@@ -30,7 +30,7 @@ internal sealed class RecordSuite
     internal int KeySize { get; }
 
     /// <summary>OpenSSL's cipher.</summary>
-    internal nint Cipher => _cipher();
+    internal nint Cipher => _getCipher();
 
     /// <summary>Null for suites that OpenSSL has to handle itself.</summary>
     internal static RecordSuite? Find(TlsCipherSuite id) => Array.Find(s_all, suite => suite.Id == id);

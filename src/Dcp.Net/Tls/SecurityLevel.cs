@@ -4,19 +4,19 @@ namespace Dcp.Net.Tls;
 
 /// <summary>
 /// The minimum strength of keys and signatures in the system's OpenSSL (SECLEVEL; 2 on most systems). OpenSSL's own
-/// checks respect it. dcp's are made by .NET, which does not know this level, so this type adds the check.
+/// checks respect it. dcp verifies certificates with .NET, which ignores this level, so this type adds the check.
 /// </summary>
 internal static class SecurityLevel
 {
-    private const int WeakKey = 66;
-    private const int WeakAuthorityKey = 67;
-    private const int WeakSignature = 68;
+    private const int WeakKeyCode = 66;
+    private const int WeakAuthorityKeyCode = 67;
+    private const int WeakSignatureCode = 68;
 
     /// <summary>The bits of security for each level.</summary>
     private static readonly int[] s_minBits = [0, 80, 112, 128, 192, 256];
 
     /// <summary>For RSA and DSA: the security of a key with this length.</summary>
-    private static readonly (int Key, int Security)[] s_strength =
+    private static readonly (int Key, int Security)[] s_strengthByKeyBits =
     [
         (15360, 256),
         (7680, 192),
@@ -33,10 +33,10 @@ internal static class SecurityLevel
         for (var i = 0; i < chain.Count && minBits > 0; i++)
         {
             if (GetKeyStrength(chain[i]) < minBits)
-                return Reject(chain[i], "its key is", i == 0 ? WeakKey : WeakAuthorityKey, level);
+                return Reject(chain[i], "its key is", i == 0 ? WeakKeyCode : WeakAuthorityKeyCode, level);
             // The configuration trusts an authority itself, so its own signature does not matter.
             if (i < chain.Count - 1 && GetSignatureStrength(chain[i]) < minBits)
-                return Reject(chain[i], "its signature is", WeakSignature, level);
+                return Reject(chain[i], "its signature is", WeakSignatureCode, level);
         }
 
         return null;
@@ -55,10 +55,10 @@ internal static class SecurityLevel
         using var rsa = certificate.GetRSAPublicKey();
         using var dsa = rsa is null ? certificate.GetDSAPublicKey() : null;
         if ((rsa?.KeySize ?? dsa?.KeySize) is { } bits)
-            return Array.Find(s_strength, step => bits >= step.Key).Security;
+            return Array.Find(s_strengthByKeyBits, step => bits >= step.Key).Security;
         using var curve = certificate.GetECDsaPublicKey();
 
-        // .NET does not know Ed25519 and Ed448; the weaker one has 128.
+        // .NET does not know Ed25519 and Ed448; the weaker one has 128 bits of security.
         return curve is null ? 128 : curve.KeySize / 2;
     }
 

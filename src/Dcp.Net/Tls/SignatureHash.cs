@@ -31,11 +31,11 @@ internal static class SignatureHash
             _ = parts.ReadEncodedValue();
             var algorithm = parts.ReadSequence();
             _ = algorithm.ReadObjectIdentifier();
-            Asn1Tag hash = new(TagClass.ContextSpecific, 0);
+            Asn1Tag hashTag = new(TagClass.ContextSpecific, 0);
             var parameters = algorithm.ReadSequence();
-            if (!parameters.HasData || !parameters.PeekTag().HasSameClassAndValue(hash))
+            if (!parameters.HasData || !parameters.PeekTag().HasSameClassAndValue(hashTag))
                 return HashAlgorithmName.SHA1;
-            return parameters.ReadSequence(hash).ReadSequence().ReadObjectIdentifier() switch
+            return parameters.ReadSequence(hashTag).ReadSequence().ReadObjectIdentifier() switch
             {
                 "1.3.14.3.2.26" => HashAlgorithmName.SHA1,
                 "2.16.840.1.101.3.4.2.1" => HashAlgorithmName.SHA256,

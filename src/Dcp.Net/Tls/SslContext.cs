@@ -32,9 +32,9 @@ internal sealed unsafe class SslContext : SafeHandle
         List<string> problems
     )
     {
-        if (OpenSsl.LoadError is { } missing)
+        if (OpenSsl.LoadError is { } loadError)
         {
-            problems.Add(missing);
+            problems.Add(loadError);
             return null;
         }
 
@@ -73,8 +73,8 @@ internal sealed unsafe class SslContext : SafeHandle
         if (!allowsResumption)
             options |= OpenSsl.NoTicket;
         _ = OpenSsl.ControlContext(handle, OpenSsl.ModeCommand, OpenSsl.ReleaseBuffers, 0);
-        _ = OpenSsl.ControlContext(handle, OpenSsl.SessionCacheMode, 0, 0);
-        _ = OpenSsl.ControlContext(handle, OpenSsl.AutomaticDh, (int)files.Dh, 0);
+        _ = OpenSsl.ControlContext(handle, OpenSsl.SetSessionCacheModeCommand, 0, 0);
+        _ = OpenSsl.ControlContext(handle, OpenSsl.SetAutomaticDhCommand, (int)files.Dh, 0);
         _ = OpenSsl.SetTickets(handle, allowsResumption ? 1u : 0);
         _ = OpenSsl.SetOptions(handle, options);
         OpenSsl.SetVerify(handle, verifyMode ?? OpenSsl.VerifyPeer, 0);
@@ -88,8 +88,8 @@ internal sealed unsafe class SslContext : SafeHandle
     {
         if (protocols == SslProtocols.None)
         {
-            return OpenSsl.ControlContext(handle, OpenSsl.GetMinVersion, 0, 0) >= Tls12
-                || OpenSsl.ControlContext(handle, OpenSsl.MinVersion, Tls12, 0) == 1;
+            return OpenSsl.ControlContext(handle, OpenSsl.GetMinVersionCommand, 0, 0) >= Tls12
+                || OpenSsl.ControlContext(handle, OpenSsl.SetMinVersionCommand, Tls12, 0) == 1;
         }
 
         var excluded = 0UL;
@@ -104,8 +104,8 @@ internal sealed unsafe class SslContext : SafeHandle
         if (!protocols.HasFlag(SslProtocols.Tls13))
             excluded |= OpenSsl.NoTls13;
         _ = OpenSsl.SetOptions(handle, excluded);
-        return OpenSsl.ControlContext(handle, OpenSsl.MinVersion, Tls10, 0) == 1
-            && OpenSsl.ControlContext(handle, OpenSsl.MaxVersion, 0, 0) == 1;
+        return OpenSsl.ControlContext(handle, OpenSsl.SetMinVersionCommand, Tls10, 0) == 1
+            && OpenSsl.ControlContext(handle, OpenSsl.SetMaxVersionCommand, 0, 0) == 1;
     }
 
     private bool TrySetSecurityLevel(int? level)
@@ -138,11 +138,11 @@ internal sealed unsafe class SslContext : SafeHandle
         }
 
         OpenSsl.Free(ssl);
-        fixed (byte* before = Encoding.UTF8.GetBytes(string.Join(':', names) + '\0'))
-        fixed (byte* from13 = Encoding.UTF8.GetBytes(string.Join(':', names13) + '\0'))
+        fixed (byte* legacyList = Encoding.UTF8.GetBytes(string.Join(':', names) + '\0'))
+        fixed (byte* tls13List = Encoding.UTF8.GetBytes(string.Join(':', names13) + '\0'))
         {
-            return (names13.Count == 0 || OpenSsl.SetCiphers13(handle, from13) == 1)
-                && (names.Count == 0 || OpenSsl.SetCiphers(handle, before) == 1);
+            return (names13.Count == 0 || OpenSsl.SetCiphers13(handle, tls13List) == 1)
+                && (names.Count == 0 || OpenSsl.SetCiphers(handle, legacyList) == 1);
         }
     }
 
@@ -154,15 +154,15 @@ internal sealed unsafe class SslContext : SafeHandle
                 return false;
         }
 
-        foreach (var other in certificate.IntermediateCertificates)
+        foreach (var intermediate in certificate.IntermediateCertificates)
         {
-            fixed (byte* bytes = other.RawData)
+            fixed (byte* bytes = intermediate.RawData)
             {
-                var next = bytes;
-                var read = OpenSsl.ReadCertificate(0, &next, other.RawData.Length);
-                if (OpenSsl.ControlContext(handle, OpenSsl.ExtraChainCertificate, 0, read) == 1)
+                var cursor = bytes;
+                var x509 = OpenSsl.ReadCertificate(0, &cursor, intermediate.RawData.Length);
+                if (OpenSsl.ControlContext(handle, OpenSsl.AddChainCertificateCommand, 0, x509) == 1)
                     continue;
-                OpenSsl.FreeCertificate(read);
+                OpenSsl.FreeCertificate(x509);
                 return false;
             }
         }
@@ -180,10 +180,10 @@ internal sealed unsafe class SslContext : SafeHandle
         {
             fixed (byte* first = bytes)
             {
-                var next = first;
-                var read = OpenSsl.ReadKey(0, &next, bytes.Length);
-                var isUsed = read != 0 && OpenSsl.UseKey(handle, read) == 1;
-                OpenSsl.FreeKey(read);
+                var cursor = first;
+                var nativeKey = OpenSsl.ReadKey(0, &cursor, bytes.Length);
+                var isUsed = nativeKey != 0 && OpenSsl.UseKey(handle, nativeKey) == 1;
+                OpenSsl.FreeKey(nativeKey);
                 return isUsed;
             }
         }

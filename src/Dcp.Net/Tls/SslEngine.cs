@@ -52,7 +52,7 @@ internal sealed unsafe class SslEngine : IDisposable
         OpenSsl.SetBio(_ssl, bio, bio);
     }
 
-    /// <summary>For a handshake that never continues, because its connection was closed.</summary>
+    /// <summary>Cleans up after a handshake that never continues, because its connection was closed.</summary>
     ~SslEngine()
     {
         OpenSsl.Free(_ssl);
@@ -108,22 +108,22 @@ internal sealed unsafe class SslEngine : IDisposable
 
     internal static SslEngine Accept(TlsServer server)
     {
-        SslEngine engine = new(server.Context, server.Verifier, server.Protocol, host: null);
+        SslEngine engine = new(server.Context, server.Verifier, server.AlpnProtocol, host: null);
         OpenSsl.SetAccepting(engine._ssl);
         return engine;
     }
 
     internal static SslEngine Connect(TlsTarget target)
     {
-        SslEngine engine = new(target.Client.Context, target.Client.Verifier, target.Protocol, target.Host);
+        SslEngine engine = new(target.Client.Context, target.Client.Verifier, target.AlpnProtocol, target.Host);
         OpenSsl.SetConnecting(engine._ssl);
         if (!System.Net.IPAddress.TryParse(target.Host, out _))
         {
             fixed (byte* name = Encoding.UTF8.GetBytes(target.Host + '\0'))
-                _ = OpenSsl.Control(engine._ssl, OpenSsl.ServerName, 0, name);
+                _ = OpenSsl.Control(engine._ssl, OpenSsl.SetServerNameCommand, 0, name);
         }
 
-        if (target.Protocol is not { } protocol)
+        if (target.AlpnProtocol is not { } protocol)
             return engine;
         byte[] list = [(byte)protocol.Protocol.Length, .. protocol.Protocol.Span];
         fixed (byte* first = list)
@@ -211,7 +211,7 @@ internal sealed unsafe class SslEngine : IDisposable
         }
     }
 
-    /// <summary>Reports the end of dcp's data.</summary>
+    /// <summary>Sends close_notify.</summary>
     internal void Shutdown(IBufferWriter<byte> output)
     {
         BeginCall(null, 0, output);
@@ -351,7 +351,7 @@ internal sealed unsafe class SslEngine : IDisposable
             t_current!.VerifyResult = new VerifyResult(
                 TlsFailure.Certificate,
                 $"could not verify the certificate: {exception.Message}",
-                VerifyResult.UnknownIssuer
+                VerifyResult.UnknownIssuerCode
             );
             return 0;
         }
@@ -362,11 +362,11 @@ internal sealed unsafe class SslEngine : IDisposable
         PeerCertificate = Read(OpenSsl.GetPeerCertificate(store));
         if (_verifier is null)
             return true;
-        X509Certificate2Collection others = [];
+        X509Certificate2Collection intermediates = [];
         var untrusted = OpenSsl.GetUntrustedChain(store);
         for (var i = 0; i < OpenSsl.GetStackCount(untrusted); i++)
-            others.Add(Read(OpenSsl.GetStackItem(untrusted, i)));
-        VerifyResult = _verifier.Verify(PeerCertificate, others, _host, OpenSsl.GetSecurityLevel(_ssl));
+            intermediates.Add(Read(OpenSsl.GetStackItem(untrusted, i)));
+        VerifyResult = _verifier.Verify(PeerCertificate, intermediates, _host, OpenSsl.GetSecurityLevel(_ssl));
         OpenSsl.SetVerifyError(store, VerifyResult.Code);
         return VerifyResult.Failure == TlsFailure.None;
     }

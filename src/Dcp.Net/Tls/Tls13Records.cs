@@ -20,9 +20,9 @@ internal sealed class Tls13Records : TlsRecords
 
     private const string TooLongMessage = "TLS record is too long";
 
-    private const byte Alert = 21;
-    private const byte Handshake = 22;
-    private const byte Data = 23;
+    private const byte AlertType = 21;
+    private const byte HandshakeType = 22;
+    private const byte DataType = 23;
     private const byte NewSessionTicket = 4;
     private const byte KeyUpdate = 24;
     private const int MessageHeaderSize = 4;
@@ -36,11 +36,11 @@ internal sealed class Tls13Records : TlsRecords
     private readonly RecordKey _readKey;
     private readonly RecordKey _writeKey;
     private readonly ulong _recordsPerKey;
-    private byte[] _message = [];
+    private byte[] _partialMessage = [];
     private int _emptyRecordCount;
     private long _emptyRecordsSince;
     private bool _needsKeyUpdate;
-    private bool _isEnded;
+    private bool _hasSentCloseNotify;
 
     /// <param name="isServer">The other end is a client.</param>
     /// <param name="recordsPerKey">The number of records after which dcp's key is renewed.</param>
@@ -57,10 +57,10 @@ internal sealed class Tls13Records : TlsRecords
         _recordsPerKey = recordsPerKey;
     }
 
-    internal override bool CanExportState => _message.Length == 0 && !_isEnded && !_needsKeyUpdate;
+    internal override bool CanExportState => _partialMessage.Length == 0 && !_hasSentCloseNotify && !_needsKeyUpdate;
 
     /// <summary>
-    /// Creates the records of a connection from another process. The secrets in the description are erased.
+    /// Creates the records of a connection from another process. The secrets in the state are erased.
     /// </summary>
     internal static Tls13Records FromState(TlsState state)
     {
@@ -94,7 +94,7 @@ internal sealed class Tls13Records : TlsRecords
     {
         count = 0;
         var length = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
-        if (record[0] != Data)
+        if (record[0] != DataType)
             return FailWithAlert(TlsAlert.UnexpectedMessage, "received an unencrypted record", output);
         if (record.Length > TlsRecord.HeaderSize + TlsRecord.MaxCiphertextSize)
             return FailWithAlert(TlsAlert.RecordOverflow, TooLongMessage, output);
@@ -104,34 +104,34 @@ internal sealed class Tls13Records : TlsRecords
             return FailWithAlert(TlsAlert.RecordOverflow, TooLongMessage, output);
 
         // The type follows the content, and zeros may follow the type.
-        var end = target[..length].LastIndexOfAnyExcept((byte)0);
-        if (end < 0)
+        var typeIndex = target[..length].LastIndexOfAnyExcept((byte)0);
+        if (typeIndex < 0)
             return FailWithAlert(TlsAlert.UnexpectedMessage, "received a record without a type", output);
-        if (target[end] == Data && _message.Length > 0)
+        if (target[typeIndex] == DataType && _partialMessage.Length > 0)
             return FailWithAlert(TlsAlert.UnexpectedMessage, "received data inside a handshake message", output);
-        if (target[end] == Data && end > 0)
+        if (target[typeIndex] == DataType && typeIndex > 0)
         {
-            count = end;
+            count = typeIndex;
             _emptyRecordCount = 0;
             return RecordContent.Data;
         }
 
         if (IsEmptyRecordFlood(output.Reactor))
             return FailWithAlert(TlsAlert.UnexpectedMessage, "received too many records without data", output);
-        if (target[end] != Data && end == 0)
+        if (target[typeIndex] != DataType && typeIndex == 0)
             return FailWithAlert(TlsAlert.UnexpectedMessage, "received an empty record", output);
-        return target[end] switch
+        return target[typeIndex] switch
         {
-            Data => RecordContent.Control,
-            Alert => ReadAlert(target[..end], output),
-            Handshake => ReadMessages(target[..end], output),
-            _ => FailWithAlert(TlsAlert.UnexpectedMessage, $"unexpected record type {target[end]}", output),
+            DataType => RecordContent.Control,
+            AlertType => ReadAlert(target[..typeIndex], output),
+            HandshakeType => ReadMessages(target[..typeIndex], output),
+            _ => FailWithAlert(TlsAlert.UnexpectedMessage, $"unexpected record type {target[typeIndex]}", output),
         };
     }
 
     internal override void Reject(ReadOnlySpan<byte> input, Connection output) =>
         _ = FailWithAlert(
-            input is [Data, 3, ..] ? TlsAlert.RecordOverflow : TlsAlert.UnexpectedMessage,
+            input is [DataType, 3, ..] ? TlsAlert.RecordOverflow : TlsAlert.UnexpectedMessage,
             "received data that is not a TLS record",
             output
         );
@@ -143,7 +143,7 @@ internal sealed class Tls13Records : TlsRecords
             if ((_needsKeyUpdate || _writeKey.Sequence >= _recordsPerKey) && !SendKeyUpdate(output))
                 return false;
             var part = bytes[..Math.Min(bytes.Length, MaxChunkSize)];
-            if (!WriteRecord(Data, part, output))
+            if (!WriteRecord(DataType, part, output))
                 return false;
             bytes = bytes[part.Length..];
         }
@@ -153,8 +153,8 @@ internal sealed class Tls13Records : TlsRecords
 
     internal override void SendCloseNotify(Connection output)
     {
-        _isEnded = true;
-        _ = WriteRecord(Alert, [TlsAlert.Warning, TlsAlert.CloseNotify], output);
+        _hasSentCloseNotify = true;
+        _ = WriteRecord(AlertType, [TlsAlert.Warning, TlsAlert.CloseNotify], output);
     }
 
     public override void Dispose()
@@ -167,7 +167,7 @@ internal sealed class Tls13Records : TlsRecords
     {
         var size = TlsRecord.HeaderSize + content.Length + 1 + TlsRecord.TagSize;
         var record = output.GetSpan(size)[..size];
-        record[0] = Data;
+        record[0] = DataType;
         record[1] = record[2] = 3;
         BinaryPrimitives.WriteUInt16BigEndian(record[3..], (ushort)(size - TlsRecord.HeaderSize));
         content.CopyTo(record[TlsRecord.HeaderSize..]);
@@ -211,8 +211,8 @@ internal sealed class Tls13Records : TlsRecords
     /// </summary>
     private RecordContent ReadMessages(ReadOnlySpan<byte> part, Connection output)
     {
-        if (_message.Length > 0)
-            part = _message = [.. _message, .. part];
+        if (_partialMessage.Length > 0)
+            part = _partialMessage = [.. _partialMessage, .. part];
         while (part.Length > 0)
         {
             if (part[0] != KeyUpdate && (_isServer || part[0] != NewSessionTicket))
@@ -224,17 +224,17 @@ internal sealed class Tls13Records : TlsRecords
                 return FailWithAlert(TlsAlert.DecodeError, "invalid message length", output);
             if (part.Length < length)
                 break;
-            if (part[0] == KeyUpdate && HandleKeyUpdate(part, output) is { } end)
-                return end;
+            if (part[0] == KeyUpdate && HandleKeyUpdate(part, output) is { } failure)
+                return failure;
             part = part[length..];
         }
 
-        _message = part.ToArray();
+        _partialMessage = part.ToArray();
         return RecordContent.Control;
     }
 
     /// <summary>
-    /// Handles a new key of the other end, which may also ask for one of dcp's. Null if there is no problem.
+    /// Handles the peer's KeyUpdate, which may ask dcp to update its key too. Null if there is no problem.
     /// </summary>
     private RecordContent? HandleKeyUpdate(ReadOnlySpan<byte> update, Connection output)
     {
@@ -243,7 +243,7 @@ internal sealed class Tls13Records : TlsRecords
         if (update[MessageHeaderSize] > 1)
             return FailWithAlert(TlsAlert.IllegalParameter, "invalid KeyUpdate request", output);
         _readKey.Rotate();
-        if (update[MessageHeaderSize] == 0 || _isEnded)
+        if (update[MessageHeaderSize] == 0 || _hasSentCloseNotify)
             return null;
 
         // If the other end does not read, the reply waits for the next data, and one reply is enough for all
@@ -257,7 +257,7 @@ internal sealed class Tls13Records : TlsRecords
 
     private bool SendKeyUpdate(Connection output)
     {
-        if (!WriteRecord(Handshake, [KeyUpdate, 0, 0, 1, 0], output))
+        if (!WriteRecord(HandshakeType, [KeyUpdate, 0, 0, 1, 0], output))
             return false;
         _writeKey.Rotate();
         _needsKeyUpdate = false;
@@ -267,8 +267,8 @@ internal sealed class Tls13Records : TlsRecords
     private RecordContent FailWithAlert(byte alert, string problem, Connection output)
     {
         Problem ??= problem;
-        if (!_isEnded)
-            _ = WriteRecord(Alert, [TlsAlert.Fatal, alert], output);
+        if (!_hasSentCloseNotify)
+            _ = WriteRecord(AlertType, [TlsAlert.Fatal, alert], output);
         return RecordContent.Invalid;
     }
 }

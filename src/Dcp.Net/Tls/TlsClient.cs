@@ -11,13 +11,13 @@ public sealed class TlsClient
 
     private TlsClient(
         SslContext context,
-        CertificateVerifier? check,
+        CertificateVerifier? verifier,
         SslStreamCertificateContext? certificate,
         TlsFiles files
     )
     {
         Context = context;
-        Verifier = check;
+        Verifier = verifier;
         _certificate = certificate;
         _files = files;
     }
@@ -35,17 +35,17 @@ public sealed class TlsClient
     internal CertificateVerifier? Verifier { get; }
 
     /// <summary>The same settings with another client certificate.</summary>
-    /// <param name="key">Null if <paramref name="certificate"/> also contains the key.</param>
-    public TlsLoadResult<TlsClient> WithCertificate(string certificate, string? key)
+    /// <param name="keyFile">Null if <paramref name="certificateFile"/> also contains the key.</param>
+    public TlsLoadResult<TlsClient> WithCertificate(string certificateFile, string? keyFile)
     {
         List<string> problems = [];
-        var loaded = TlsFiles.LoadCertificate(certificate, key, problems);
+        var loaded = TlsFiles.LoadCertificate(certificateFile, keyFile, problems);
         return Create(Verifier, loaded, _files, problems);
     }
 
     /// <param name="files">The files with the settings for versions and suites.</param>
     internal static TlsLoadResult<TlsClient> Create(
-        CertificateVerifier? check,
+        CertificateVerifier? verifier,
         SslStreamCertificateContext? certificate,
         TlsFiles files,
         List<string> problems
@@ -54,6 +54,6 @@ public sealed class TlsClient
         if (problems.Count > 0)
             return new(null, problems);
         var context = SslContext.Create(files, certificate, verifyMode: null, problems);
-        return new(context is null ? null : new TlsClient(context, check, certificate, files), problems);
+        return new(context is null ? null : new TlsClient(context, verifier, certificate, files), problems);
     }
 }

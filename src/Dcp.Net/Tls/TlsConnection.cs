@@ -22,9 +22,9 @@ public sealed class TlsConnection : WrappedConnection
     private bool _isShutDown;
 
     /// <param name="engine">An engine after its handshake, which belongs to this connection from now on.</param>
-    /// <param name="written">The bytes that the last step of the handshake has sent.</param>
+    /// <param name="lastHandshakeOutput">The bytes that the last step of the handshake has sent.</param>
     /// <param name="binding">The binding of dcp's own certificate, for the accepting side.</param>
-    internal TlsConnection(Connection inner, SslEngine engine, ReadOnlySpan<byte> written, byte[]? binding)
+    internal TlsConnection(Connection inner, SslEngine engine, ReadOnlySpan<byte> lastHandshakeOutput, byte[]? binding)
         : base(inner)
     {
         Protocol = engine.Protocol;
@@ -32,7 +32,7 @@ public sealed class TlsConnection : WrappedConnection
         ApplicationProtocol = engine.ApplicationProtocol;
         PeerCertificate = engine.PeerCertificate;
         _localBinding = binding;
-        _records = CreateRecords(engine, written);
+        _records = CreateRecords(engine, lastHandshakeOutput);
     }
 
     private TlsConnection(Connection inner, TlsState state)
@@ -74,12 +74,12 @@ public sealed class TlsConnection : WrappedConnection
     private protected override SocketError Failure => _failure != SocketError.Success ? _failure : Inner.Error;
 
     /// <summary>
-    /// Accepts TLS from the other end. Bytes that have already arrived belong to the handshake. The connection belongs
-    /// to this from now on: it becomes part of the result, or is closed.
+    /// Accepts TLS from the other end. Bytes that have already arrived belong to the handshake. Takes ownership of the
+    /// connection: it becomes part of the result, or is closed.
     /// </summary>
     /// <param name="timeout">Time limit for the whole handshake; zero for none.</param>
     public static async ValueTask<TlsResult> AcceptAsync(Connection inner, TlsServer server, TimeSpan timeout) =>
-        await new TlsHandshake(inner, SslEngine.Accept(server), server.Binding).RunAsync(timeout);
+        await new TlsHandshake(inner, SslEngine.Accept(server), server.ChannelBinding).RunAsync(timeout);
 
     /// <summary>Begins TLS with the other end; otherwise like <see cref="AcceptAsync"/>.</summary>
     public static async ValueTask<TlsResult> ConnectAsync(Connection inner, TlsTarget target, TimeSpan timeout) =>
@@ -171,7 +171,7 @@ public sealed class TlsConnection : WrappedConnection
     /// <summary>Decrypts one record, and delivers its data. False if no more can arrive.</summary>
     private bool PullRecord(int length)
     {
-        var blocks = Reactor.Blocks;
+        var blocks = Reactor.BlockPool;
         var block = blocks.Rent(length);
         var content = _records.Decrypt(Inner.Input[..length], block.FreeSpan, Inner, out var count);
         Inner.Consume(length);
@@ -191,11 +191,11 @@ public sealed class TlsConnection : WrappedConnection
     }
 
     /// <summary>
-    /// Chooses the code for records. With the secrets of TLS 1.3, dcp encrypts them itself, and OpenSSL's state of the
+    /// Chooses the record layer. With the secrets of TLS 1.3, dcp encrypts them itself, and OpenSSL's state of the
     /// connection is not needed any more. For a client that has asked for small records, OpenSSL does it, because it
     /// knows their size.
     /// </summary>
-    private static TlsRecords CreateRecords(SslEngine engine, ReadOnlySpan<byte> written)
+    private static TlsRecords CreateRecords(SslEngine engine, ReadOnlySpan<byte> lastHandshakeOutput)
     {
         var serverSecret = engine.ServerSecret;
         var clientSecret = engine.ClientSecret;
@@ -213,11 +213,11 @@ public sealed class TlsConnection : WrappedConnection
 
         // After its handshake, a server has already sent tickets, encrypted with the same key.
         var isServer = engine.IsAccepting;
-        var sent = isServer ? (ulong)TlsRecord.Count(written) : 0;
+        var sentRecordCount = isServer ? (ulong)TlsRecord.Count(lastHandshakeOutput) : 0;
         Tls13Records records = new(
             isServer,
             new RecordKey(suite, isServer ? clientSecret : serverSecret, encrypts: false, sequence: 0),
-            new RecordKey(suite, isServer ? serverSecret : clientSecret, encrypts: true, sent)
+            new RecordKey(suite, isServer ? serverSecret : clientSecret, encrypts: true, sentRecordCount)
         );
         engine.Dispose();
         return records;

@@ -8,13 +8,13 @@ namespace Dcp.Net.Tls;
 public sealed record TlsFiles
 {
     /// <summary>dcp's certificate, followed by intermediate ones.</summary>
-    public string? Certificate { get; init; }
+    public string? CertificateFile { get; init; }
 
-    /// <summary>Its private key, unencrypted; null if <see cref="Certificate"/> contains it.</summary>
-    public string? Key { get; init; }
+    /// <summary>Its private key, unencrypted; null if <see cref="CertificateFile"/> contains it.</summary>
+    public string? KeyFile { get; init; }
 
     /// <summary>The trusted authorities for the other side's certificate; null for the system's.</summary>
-    public string? Authorities { get; init; }
+    public string? AuthoritiesFile { get; init; }
 
     /// <summary>Allowed versions; <see cref="SslProtocols.None"/> leaves them to the system.</summary>
     public SslProtocols Protocols { get; init; }
@@ -44,7 +44,7 @@ public sealed record TlsFiles
     public TlsDh Dh { get; init; } = TlsDh.Automatic;
 
     /// <summary>The accepting side's response to a client that names its protocol (ALPN); null ignores it.</summary>
-    public SslApplicationProtocol? Protocol { get; init; }
+    public SslApplicationProtocol? AlpnProtocol { get; init; }
 
     /// <summary>Loads an accepting side, which all its connections share.</summary>
     /// <param name="requireClientCertificate">Clients must have a certificate from the authorities.</param>
@@ -53,9 +53,9 @@ public sealed record TlsFiles
     public TlsLoadResult<TlsServer> LoadServer(bool requireClientCertificate, bool requestClientCertificate = false)
     {
         List<string> problems = [];
-        if (Certificate is null)
+        if (CertificateFile is null)
             problems.Add("a server needs a certificate file");
-        var certificate = LoadCertificate(Certificate, Key, problems);
+        var certificate = LoadCertificate(CertificateFile, KeyFile, problems);
         var authorities = LoadAuthorities(problems);
         if (problems.Count > 0)
             return new(null, problems);
@@ -71,7 +71,7 @@ public sealed record TlsFiles
                     context,
                     certificate!.TargetCertificate,
                     new CertificateVerifier(TlsVerifyMode.Authority, authorities, isServerCertificate: false),
-                    Protocol
+                    AlpnProtocol
                 ),
                 problems
             );
@@ -81,24 +81,26 @@ public sealed record TlsFiles
     public TlsLoadResult<SslStreamCertificateContext> LoadCertificate()
     {
         List<string> problems = [];
-        return new(LoadCertificate(Certificate, Key, problems), problems);
+        return new(LoadCertificate(CertificateFile, KeyFile, problems), problems);
     }
 
     /// <summary>Loads the connecting side.</summary>
-    public TlsLoadResult<TlsClient> LoadClient(TlsVerifyMode check)
+    public TlsLoadResult<TlsClient> LoadClient(TlsVerifyMode verifyMode)
     {
         List<string> problems = [];
-        var certificate = LoadCertificate(Certificate, Key, problems);
+        var certificate = LoadCertificate(CertificateFile, KeyFile, problems);
         var authorities = LoadAuthorities(problems);
         return TlsClient.Create(
-            check == TlsVerifyMode.None ? null : new CertificateVerifier(check, authorities, isServerCertificate: true),
+            verifyMode == TlsVerifyMode.None
+                ? null
+                : new CertificateVerifier(verifyMode, authorities, isServerCertificate: true),
             certificate,
             this,
             problems
         );
     }
 
-    /// <summary>Never uses the network, because a handshake must not depend on another company's server.</summary>
+    /// <summary>Never uses the network, because a handshake must not depend on a third party's server.</summary>
     internal static X509ChainPolicy CreateChainPolicy(X509Certificate2Collection? authorities)
     {
         X509ChainPolicy policy = new()
@@ -126,5 +128,5 @@ public sealed record TlsFiles
     }
 
     private X509Certificate2Collection? LoadAuthorities(List<string> problems) =>
-        Authorities is null ? null : PemFile.ReadCertificates(Authorities, problems);
+        AuthoritiesFile is null ? null : PemFile.ReadCertificates(AuthoritiesFile, problems);
 }

@@ -5,9 +5,9 @@ using System.Security.Authentication;
 namespace Dcp.Net.Tls;
 
 /// <summary>
-/// A handshake over a connection. Bytes are transferred on the reactor. The steps in between need signatures and
-/// chains, and run off it (<see cref="Reactor.OffloadAsync{T}"/>). Records are passed one at a time, so that the
-/// handshake does not receive any of the data after it.
+/// A handshake over a connection. Bytes are transferred on the reactor. The steps in between compute signatures and
+/// verify chains, so they run on the thread pool (<see cref="Reactor.OffloadAsync{T}"/>). Records are passed one at a
+/// time, so that the handshake does not receive any of the data after it.
 /// </summary>
 internal sealed class TlsHandshake
 {
@@ -20,10 +20,10 @@ internal sealed class TlsHandshake
     private const int MaxInlineRecordSize = 80;
 
     private readonly Connection _inner;
-    private readonly Signal _activity;
+    private readonly Signal _activitySignal;
     private readonly SslEngine _engine;
     private readonly byte[]? _binding;
-    private readonly ArrayBufferWriter<byte> _written = new();
+    private readonly ArrayBufferWriter<byte> _output = new();
     private bool _timedOut;
     private bool _isNotTls;
 
@@ -33,8 +33,8 @@ internal sealed class TlsHandshake
         _inner = inner;
         _engine = engine;
         _binding = binding;
-        _activity = new Signal(inner.Reactor);
-        inner.Owner = _activity;
+        _activitySignal = new Signal(inner.Reactor);
+        inner.Owner = _activitySignal;
     }
 
     internal async Task<TlsResult> RunAsync(TimeSpan timeout)
@@ -52,7 +52,7 @@ internal sealed class TlsHandshake
     private void OnTimeout()
     {
         _timedOut = true;
-        _activity.Set();
+        _activitySignal.Set();
     }
 
     private async Task<TlsResult> HandshakeAsync()
@@ -62,12 +62,12 @@ internal sealed class TlsHandshake
             return NoRecordFailure();
         while (true)
         {
-            _written.ResetWrittenCount();
+            _output.ResetWrittenCount();
             var isComplete =
                 record.Length is > 0 and <= MaxInlineRecordSize && _engine.Protocol == SslProtocols.Tls13
-                    ? _engine.Handshake(record, _written)
-                    : await _inner.Reactor.OffloadAsync(() => _engine.Handshake(record, _written));
-            _inner.Write(_written.WrittenSpan);
+                    ? _engine.Handshake(record, _output)
+                    : await _inner.Reactor.OffloadAsync(() => _engine.Handshake(record, _output));
+            _inner.Write(_output.WrittenSpan);
             _inner.Flush();
             if (isComplete is null)
                 return DescribeFailure();
@@ -77,7 +77,7 @@ internal sealed class TlsHandshake
                 return NoRecordFailure();
         }
 
-        TlsConnection connection = new(_inner, _engine, _written.WrittenSpan, _binding);
+        TlsConnection connection = new(_inner, _engine, _output.WrittenSpan, _binding);
         connection.EnsureReceiving();
         return new TlsResult(connection, TlsFailure.None, null);
     }
@@ -98,7 +98,7 @@ internal sealed class TlsHandshake
                 return record;
             }
 
-            await _activity.WaitAsync();
+            await _activitySignal.WaitAsync();
         }
     }
 

@@ -30,10 +30,10 @@ internal static class TlsRecord
             return -1;
         if (bytes.Length < HeaderSize)
             return 0;
-        var body = BinaryPrimitives.ReadUInt16BigEndian(bytes[3..]);
-        if (body > MaxBodySize)
+        var bodyLength = BinaryPrimitives.ReadUInt16BigEndian(bytes[3..]);
+        if (bodyLength > MaxBodySize)
             return -1;
-        return bytes.Length >= HeaderSize + body ? HeaderSize + body : 0;
+        return bytes.Length >= HeaderSize + bodyLength ? HeaderSize + bodyLength : 0;
     }
 
     /// <summary>The number of complete records.</summary>

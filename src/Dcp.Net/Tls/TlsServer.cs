@@ -17,9 +17,9 @@ public sealed class TlsServer
     {
         Context = context;
         Verifier = verifier;
-        Protocol = protocol;
+        AlpnProtocol = protocol;
         _certificate = certificate;
-        Binding = EndPointBinding.Hash(certificate);
+        ChannelBinding = EndPointBinding.Hash(certificate);
     }
 
     /// <summary>The period in which dcp's own certificate is valid.</summary>
@@ -30,8 +30,8 @@ public sealed class TlsServer
 
     internal CertificateVerifier? Verifier { get; }
 
-    internal SslApplicationProtocol? Protocol { get; }
+    internal SslApplicationProtocol? AlpnProtocol { get; }
 
     /// <summary>The certificate's binding (tls-server-end-point), or null.</summary>
-    internal byte[]? Binding { get; }
+    internal byte[]? ChannelBinding { get; }
 }

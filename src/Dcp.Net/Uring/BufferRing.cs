@@ -9,13 +9,13 @@ namespace Dcp.Net.Uring;
 /// </summary>
 internal sealed unsafe class BufferRing : IDisposable
 {
-    internal const ushort Group = 0;
+    internal const ushort GroupId = 0;
 
     private readonly nint _map;
     private readonly nuint _mapLength;
     private readonly ProvidedBuffer* _entries;
     private readonly byte* _buffers;
-    private readonly int _size;
+    private readonly int _bufferSize;
     private readonly int _mask;
     private ushort _tail;
 
@@ -25,7 +25,7 @@ internal sealed unsafe class BufferRing : IDisposable
     internal BufferRing(Ring ring, int count, int size)
     {
         var entriesLength = (count * sizeof(ProvidedBuffer) + 4095) & ~4095;
-        _size = size;
+        _bufferSize = size;
         _mask = count - 1;
         _mapLength = (nuint)entriesLength + ((nuint)count * (nuint)size);
         _map = Libc.Map(0, _mapLength, Libc.ProtectReadWrite, Libc.MapPrivate | Libc.MapAnonymous, -1, 0);
@@ -38,7 +38,7 @@ internal sealed unsafe class BufferRing : IDisposable
         {
             RingAddress = (ulong)_entries,
             RingEntries = (uint)count,
-            Group = Group,
+            Group = GroupId,
         };
         try
         {
@@ -55,17 +55,17 @@ internal sealed unsafe class BufferRing : IDisposable
         Publish();
     }
 
-    internal byte* GetAddress(ushort id) => _buffers + ((nint)id * _size);
+    internal byte* GetAddress(ushort id) => _buffers + ((nint)id * _bufferSize);
 
     internal void Return(ushort id)
     {
         ref var entry = ref _entries[_tail++ & _mask];
         entry.Address = (ulong)GetAddress(id);
-        entry.Length = (uint)_size;
+        entry.Length = (uint)_bufferSize;
         entry.Id = id;
     }
 
-    /// <summary>The tail lies over the first entry's last two bytes.</summary>
+    /// <summary>Publishes the returned buffers. The ring's tail overlays the first entry's last two bytes.</summary>
     internal void Publish() => Volatile.Write(ref _entries->Reserved, _tail);
 
     public void Dispose() => _ = Libc.Unmap(_map, _mapLength);

@@ -22,7 +22,7 @@ internal sealed unsafe class Ring : IDisposable
         UringAbi.FeatureSingleMmap | UringAbi.FeatureNoDrop | UringAbi.FeatureExtArg | UringAbi.FeatureCqeSkip;
 
     private readonly int _fd;
-    private readonly nint _rings;
+    private readonly nint _ringsMap;
     private readonly nuint _ringsLength;
     private readonly nint _sqesMap;
     private readonly nuint _sqesLength;
@@ -38,7 +38,7 @@ internal sealed unsafe class Ring : IDisposable
     private readonly uint* _cqTail;
     private readonly uint _cqMask;
 
-    private uint _tail;
+    private uint _localSqTail;
     private int _enterFd;
     private uint _enterFlags;
     private int _registeredThreadId;
@@ -63,10 +63,10 @@ internal sealed unsafe class Ring : IDisposable
             parameters.Cq.Cqes + (parameters.CqEntries * (uint)sizeof(Cqe))
         );
         _sqesLength = parameters.SqEntries * (uint)sizeof(Sqe);
-        _rings = MapRing(_ringsLength, UringAbi.OffsetSqRing);
+        _ringsMap = MapRing(_ringsLength, UringAbi.OffsetSqRing);
         _sqesMap = MapRing(_sqesLength, UringAbi.OffsetSqes);
 
-        var rings = (byte*)_rings;
+        var rings = (byte*)_ringsMap;
         _sqes = (Sqe*)_sqesMap;
         _sqHead = (uint*)(rings + parameters.Sq.Head);
         _sqTail = (uint*)(rings + parameters.Sq.Tail);
@@ -81,7 +81,7 @@ internal sealed unsafe class Ring : IDisposable
         var array = (uint*)(rings + parameters.Sq.Array);
         for (uint i = 0; i < _sqEntries; i++)
             array[i] = i;
-        _tail = *_sqTail;
+        _localSqTail = *_sqTail;
     }
 
     /// <summary>The number of calls of <c>io_uring_enter</c>.</summary>
@@ -92,7 +92,8 @@ internal sealed unsafe class Ring : IDisposable
     /// waiting for space there.
     /// </summary>
     internal bool IsSettled =>
-        Volatile.Read(ref *_sqHead) == _tail && (Volatile.Read(ref *_sqFlags) & UringAbi.SqCompletionsOverflow) == 0;
+        Volatile.Read(ref *_sqHead) == _localSqTail
+        && (Volatile.Read(ref *_sqFlags) & UringAbi.SqCompletionsOverflow) == 0;
 
     /// <summary>Makes the current thread the ring's issuer.</summary>
     internal void Enable()
@@ -121,34 +122,34 @@ internal sealed unsafe class Ring : IDisposable
     /// </summary>
     internal ref Sqe GetSqe()
     {
-        for (var attempt = 0; _tail - Volatile.Read(ref *_sqHead) >= _sqEntries; attempt++)
+        for (var attempt = 0; _localSqTail - Volatile.Read(ref *_sqHead) >= _sqEntries; attempt++)
         {
             var result = Enter(0, 0);
             if (attempt > 1000)
                 throw new UringException("submission queue stays full: io_uring_enter", -result);
         }
 
-        ref var sqe = ref _sqes[_tail++ & _sqMask];
+        ref var sqe = ref _sqes[_localSqTail++ & _sqMask];
         sqe = default;
         return ref sqe;
     }
 
     /// <summary>
     /// Submits the prepared entries, and waits for <paramref name="minComplete"/> completions, at most
-    /// <paramref name="timeout"/> nanoseconds (negative: without limit). Returns the kernel's result: a count, or a
+    /// <paramref name="timeoutNs"/> nanoseconds (negative: without limit). Returns the kernel's result: a count, or a
     /// negative errno.
     /// </summary>
-    internal int Enter(uint minComplete, long timeout)
+    internal int Enter(uint minComplete, long timeoutNs)
     {
-        Volatile.Write(ref *_sqTail, _tail);
-        var submit = _tail - Volatile.Read(ref *_sqHead);
-        KernelTimespec time = new() { Seconds = timeout / 1_000_000_000, Nanoseconds = timeout % 1_000_000_000 };
-        GetEventsArgument argument = new() { Timeout = timeout < 0 || minComplete == 0 ? 0 : (ulong)&time };
+        Volatile.Write(ref *_sqTail, _localSqTail);
+        var submitCount = _localSqTail - Volatile.Read(ref *_sqHead);
+        KernelTimespec time = new() { Seconds = timeoutNs / 1_000_000_000, Nanoseconds = timeoutNs % 1_000_000_000 };
+        GetEventsArgument argument = new() { Timeout = timeoutNs < 0 || minComplete == 0 ? 0 : (ulong)&time };
         EnterCount++;
         var result = Libc.UringEnter(
             UringAbi.SysEnter,
             _enterFd,
-            submit,
+            submitCount,
             minComplete,
             UringAbi.EnterGetEvents | UringAbi.EnterExtArg | _enterFlags,
             &argument,
@@ -173,7 +174,7 @@ internal sealed unsafe class Ring : IDisposable
         if (_registeredThreadId == Environment.CurrentManagedThreadId)
             _ = Libc.UringRegister(UringAbi.SysRegister, _fd, UringAbi.UnregisterRingFds, &update, 1);
         _ = Libc.Unmap(_sqesMap, _sqesLength);
-        _ = Libc.Unmap(_rings, _ringsLength);
+        _ = Libc.Unmap(_ringsMap, _ringsLength);
         _ = Libc.Close(_fd);
     }
 

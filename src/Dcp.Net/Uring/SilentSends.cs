@@ -3,15 +3,15 @@ using Dcp.Net.Interop;
 namespace Dcp.Net.Uring;
 
 /// <summary>
-/// Sends that have a completion only if they fail. The system call that submits a send usually completes it too. Its
-/// completion would only end the wait of the same call, which with few clients happens at every second call.
+/// Sends that have a completion only if they fail. The system call that submits a send usually completes it too. A
+/// completion would needlessly end that call's wait, which doubles the system calls when there are few clients.
 /// </summary>
 internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots)
 {
     private Entry[] _entries = new Entry[64];
     private int _count;
 
-    /// <summary>Another operation waits for one of them, so the reactor must not sleep before it is settled.</summary>
+    /// <summary>Whether other work depends on one of these sends, so that the reactor must not sleep yet.</summary>
     internal bool HasWaiter
     {
         get

@@ -12,17 +12,17 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
 {
     private UringReactor _reactor;
     private ulong _token;
-    private bool _receiving;
-    private bool _stopping;
-    private bool _sending;
+    private bool _isReceiving;
+    private bool _isStoppingReceive;
+    private bool _isSendPending;
 
     /// <summary>
-    /// The length of the pending send if it only has a completion when it fails, otherwise 0; and its number.
+    /// The length of the pending send if it is silent (has a completion only on failure), otherwise 0.
     /// </summary>
-    private int _silentLength;
+    private int _silentSendLength;
     private uint _sendId;
     private bool _isSendBufferFull;
-    private bool _closing;
+    private bool _isClosePending;
 
     internal UringConnection(UringReactor reactor, int fd, AddressFamily family)
         : base(reactor, fd, family)
@@ -31,31 +31,31 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         Attach();
     }
 
-    public override bool CanHandOff => !IsReleased;
+    public override bool IsPlainSocket => !IsReleased;
 
     private bool IsReleased => Handle < 0;
 
     /// <summary>There is something to do as soon as the silent send with this number is complete.</summary>
     internal bool NeedsSilentCompletion(uint sendId) =>
-        IsSilentSend(sendId) && (IsReleased || NeedsSendCompletion(_silentLength));
+        IsSilentSend(sendId) && (IsReleased || NeedsSendCompletion(_silentSendLength));
 
     /// <summary>Handles the success of the silent send with this number.</summary>
     internal void OnSilentSent(uint sendId)
     {
         if (IsSilentSend(sendId))
-            OnSendCompleted(_silentLength);
+            OnSendCompleted(_silentSendLength);
     }
 
     /// <summary>Handles the failure of the pending silent send. Its completion in the queue has the reason.</summary>
     internal void OnSilentSendFailed()
     {
-        if (_silentLength == 0)
+        if (_silentSendLength == 0)
             return;
         _isSendBufferFull = true;
-        _silentLength = 0;
+        _silentSendLength = 0;
     }
 
-    private bool IsSilentSend(uint sendId) => _silentLength > 0 && _sendId == sendId;
+    private bool IsSilentSend(uint sendId) => _silentSendLength > 0 && _sendId == sendId;
 
     public void OnCompleted(UringOperation operation, int result, uint flags)
     {
@@ -69,7 +69,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
                 OnSendCompleted(result);
                 break;
             case UringOperation.Close:
-                _closing = false;
+                _isClosePending = false;
                 RemoveSlotIfDone();
                 break;
         }
@@ -77,9 +77,11 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
 
     void ICompletionHandler.OnCancelFailed(UringOperation operation)
     {
-        // It was neither complete nor waiting, because the kernel was just trying it again.
+        // The kernel did not find the operation, because it was just retrying it.
         var shouldCancel =
-            operation == UringOperation.Receive ? _receiving && (_stopping || IsReleased) : _sending && IsReleased;
+            operation == UringOperation.Receive
+                ? _isReceiving && (_isStoppingReceive || IsReleased)
+                : _isSendPending && IsReleased;
         if (shouldCancel)
             _reactor.Cancel(_token, operation);
     }
@@ -92,15 +94,16 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
 
     private protected override void StartReceive()
     {
-        _stopping = false;
+        _isStoppingReceive = false;
         SubmitReceive();
     }
 
     private protected override void StopReceive()
     {
-        // If the receive has just ended by itself, Received is running further up the stack, and sees the flag.
-        _stopping = true;
-        if (_receiving)
+        // If the receive has just ended by itself, OnReceiveCompleted is running further up the stack, and sees the
+        // flag.
+        _isStoppingReceive = true;
+        if (_isReceiving)
             _reactor.Cancel(_token, UringOperation.Receive);
     }
 
@@ -110,7 +113,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         sqe.Address = (ulong)(block.Address + block.Start);
         sqe.Length = (uint)block.Length;
         sqe.OpFlags = UringAbi.MsgNoSignal | UringAbi.MsgWaitAll;
-        _sending = true;
+        _isSendPending = true;
         if (_isSendBufferFull)
         {
             _isSendBufferFull = false;
@@ -121,7 +124,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         // same call.
         sqe.Flags = UringAbi.SqeSkipSuccess;
         sqe.OpFlags |= UringAbi.MsgDontWait;
-        _silentLength = block.Length;
+        _silentSendLength = block.Length;
         _reactor.AddSilentSend(this, ++_sendId);
     }
 
@@ -133,19 +136,19 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         if (Error == SocketError.OperationAborted && Family != AddressFamily.Unix)
             SocketDescriptor.ResetOnClose(Handle);
 
-        if (_receiving)
+        if (_isReceiving)
             _reactor.Cancel(_token, UringOperation.Receive);
-        if (_sending)
+        if (_isSendPending)
             _reactor.Cancel(_token, UringOperation.Send);
         _reactor.Prepare(UringAbi.OpClose, Handle, _token, UringOperation.Close);
-        _closing = true;
+        _isClosePending = true;
         Handle = -1;
     }
 
     private protected override void Detach()
     {
-        Debug.Assert(!_receiving && !_sending && !_closing, "operations are under way");
-        // The reactor may still have the last send among its silent ones, and must not take the next one for it.
+        Debug.Assert(!_isReceiving && !_isSendPending && !_isClosePending, "operations are under way");
+        // The reactor may still list the last silent send, and must not confuse the next send with it.
         _sendId++;
         _reactor.RemoveSlot(_token);
         _reactor.AddConnectionCount(-1);
@@ -153,7 +156,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
 
     private protected override int DetachDescriptor()
     {
-        // The log may ask for the names later, when another socket may have the same number.
+        // Cache the peer's details now: the log may need them after the descriptor number is reused.
         _ = (RemoteEndPoint, LocalEndPoint, PeerUserId);
         Detach();
         var descriptor = Handle;
@@ -173,32 +176,32 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         ref var sqe = ref _reactor.Prepare(UringAbi.OpReceive, Handle, _token, UringOperation.Receive);
         sqe.Flags = UringAbi.SqeBufferSelect;
         sqe.IoPriority = UringAbi.ReceiveMultishot;
-        sqe.BufferGroup = BufferRing.Group;
+        sqe.BufferGroup = BufferRing.GroupId;
         sqe.OptionLength = _reactor.ReceiveLimit;
-        _receiving = true;
+        _isReceiving = true;
     }
 
     private void OnReceiveCompleted(int result, uint flags)
     {
         if ((flags & UringAbi.CqeMore) == 0)
-            _receiving = false;
+            _isReceiving = false;
         if (result > 0)
         {
-            var buffer = (ushort)(flags >> UringAbi.CqeBufferShift);
+            var bufferId = (ushort)(flags >> UringAbi.CqeBufferShift);
             if (!IsReleased)
-                OnReceived(_reactor.Buffers.GetAddress(buffer), result);
-            _reactor.Buffers.Return(buffer);
+                OnReceived(_reactor.Buffers.GetAddress(bufferId), result);
+            _reactor.Buffers.Return(bufferId);
         }
 
-        if (_receiving)
+        if (_isReceiving)
             return;
         if (IsReleased)
             RemoveSlotIfDone();
         else if (result == 0)
             OnInputEnded();
         else if (result < 0 && !IsTransient(-result))
-            OnFailed(Errno.ToSocketError(-result), sending: false);
-        else if (_stopping)
+            OnFailed(Errno.ToSocketError(-result), isSendFailure: false);
+        else if (_isStoppingReceive)
             OnReceiveStopped();
         else
             SubmitReceive();
@@ -209,27 +212,27 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     /// has cancelled it.
     /// </summary>
     private bool IsTransient(int errno) =>
-        errno is Errno.NoBuffers or Errno.Interrupted or Errno.Again || (errno == Errno.Canceled && _stopping);
+        errno is Errno.NoBuffers or Errno.Interrupted or Errno.Again || (errno == Errno.Canceled && _isStoppingReceive);
 
     private void OnSendCompleted(int result)
     {
-        // Checked before the report, because a quiet connection may move to another thread during it.
-        var released = IsReleased;
-        _sending = false;
-        _silentLength = 0;
+        // Checked before the report, because an idle connection may move to another thread in the callback.
+        var wasReleased = IsReleased;
+        _isSendPending = false;
+        _silentSendLength = 0;
         if (result == -Errno.Again)
             result = 0;
         if (result >= 0)
             OnSent(result);
         else
-            OnFailed(Errno.ToSocketError(-result), sending: true);
-        if (released)
+            OnFailed(Errno.ToSocketError(-result), isSendFailure: true);
+        if (wasReleased)
             RemoveSlotIfDone();
     }
 
     private void RemoveSlotIfDone()
     {
-        if (_receiving || _sending || _closing)
+        if (_isReceiving || _isSendPending || _isClosePending)
             return;
         _reactor.RemoveSlot(_token);
         _reactor.AddConnectionCount(-1);

@@ -4,8 +4,7 @@ using Dcp.Net.Interop;
 namespace Dcp.Net.Uring;
 
 /// <summary>
-/// Accepts with one submission that has many completions. If a whole backlog at once would use descriptors that are not
-/// for clients, it accepts one by one.
+/// Accepts with a multishot submission. If a full backlog could use up reserved descriptors, it accepts one by one.
 /// </summary>
 internal sealed class UringListener : KernelListener<int>, ICompletionHandler
 {
@@ -13,7 +12,7 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     private readonly AddressFamily _family;
     private readonly int _multishotCeiling;
     private ulong _token;
-    private bool _accepting;
+    private bool _isAccepting;
     private bool _isSingleShot;
 
     internal UringListener(
@@ -26,7 +25,7 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     {
         _reactor = (UringReactor)transport.KernelReactors[0];
         _family = socket.AddressFamily;
-        _multishotCeiling = ClientCeiling - settings.Backlog;
+        _multishotCeiling = ClientDescriptorCeiling - settings.Backlog;
         _isSingleShot = !FileLimit.HasFreeBelow(_multishotCeiling);
         _reactor.Post(() => _token = _reactor.AddSlot(this));
         if (!settings.StartsPaused)
@@ -37,10 +36,10 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
 
     void ICompletionHandler.OnCompleted(UringOperation operation, int result, uint flags)
     {
-        _accepting = (flags & UringAbi.CqeMore) != 0;
+        _isAccepting = (flags & UringAbi.CqeMore) != 0;
         if (result >= 0)
             HandleAccepted(result);
-        if (_accepting)
+        if (_isAccepting)
             return;
         if (IsUnbinding)
             Close();
@@ -54,13 +53,13 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
 
     void ICompletionHandler.OnCancelFailed(UringOperation operation)
     {
-        if (_accepting)
+        if (_isAccepting)
             _reactor.Cancel(_token, operation);
     }
 
     private protected override void StartAccepting()
     {
-        // The process that created an adopted socket may not wait in the kernel.
+        // An adopted socket may be non-blocking, but io_uring needs a blocking one.
         SocketDescriptor.SetBlocking((int)Socket.SafeHandle.DangerousGetHandle(), true);
         ref var sqe = ref _reactor.Prepare(
             UringAbi.OpAccept,
@@ -70,18 +69,18 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
         );
         sqe.IoPriority = _isSingleShot ? (ushort)0 : UringAbi.AcceptMultishot;
         sqe.OpFlags = UringAbi.SockCloseOnExec;
-        _accepting = true;
+        _isAccepting = true;
     }
 
     private protected override void SuspendAccepting()
     {
-        if (_accepting)
+        if (_isAccepting)
             _reactor.Cancel(_token, UringOperation.Accept);
     }
 
     private protected override void StopAccepting()
     {
-        if (_accepting)
+        if (_isAccepting)
             _reactor.Cancel(_token, UringOperation.Accept);
         else
             Close();

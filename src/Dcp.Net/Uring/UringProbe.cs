@@ -5,7 +5,7 @@ namespace Dcp.Net.Uring;
 /// <summary>Tests whether io_uring can be used on this host, by using it.</summary>
 internal static unsafe class UringProbe
 {
-    private const int ProbedOperations = 64;
+    private const int ProbedOperationCount = 64;
     private const int ProbeHeaderSize = 16;
 
     private static readonly byte[] RequiredOperations =
@@ -83,9 +83,9 @@ internal static unsafe class UringProbe
 
     private static byte? FindMissingOperation(Ring ring)
     {
-        var probe = stackalloc byte[ProbeHeaderSize + (ProbedOperations * sizeof(ProbedOperation))];
-        new Span<byte>(probe, ProbeHeaderSize + (ProbedOperations * sizeof(ProbedOperation))).Clear();
-        ring.Register(UringAbi.RegisterProbe, probe, ProbedOperations, "IORING_REGISTER_PROBE");
+        var probe = stackalloc byte[ProbeHeaderSize + (ProbedOperationCount * sizeof(ProbedOperation))];
+        new Span<byte>(probe, ProbeHeaderSize + (ProbedOperationCount * sizeof(ProbedOperation))).Clear();
+        ring.Register(UringAbi.RegisterProbe, probe, ProbedOperationCount, "IORING_REGISTER_PROBE");
         var operations = (ProbedOperation*)(probe + ProbeHeaderSize);
         foreach (var required in RequiredOperations)
         {

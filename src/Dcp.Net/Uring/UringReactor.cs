@@ -58,13 +58,13 @@ internal sealed unsafe class UringReactor : KernelReactor
     internal static int MaxReceivedPerTurn =>
         UringProbe.SupportsReceiveLimit ? Connection.MaxUnreadBytes : BufferCount * BufferSize;
 
-    private protected override int OpenHandles => _slots.Count;
+    private protected override int OpenHandleCount => _slots.Count;
 
     internal override ValueTask<ConnectResult> OpenAsync(
         EndPoint endPoint,
         SocketSettings settings,
         TimeSpan timeout
-    ) => UringConnect.Start(this, endPoint, settings, timeout);
+    ) => UringConnectAttempt.Start(this, endPoint, settings, timeout);
 
     internal override Connection OpenDescriptor(int descriptor)
     {
@@ -114,9 +114,9 @@ internal sealed unsafe class UringReactor : KernelReactor
         SubmitWakeRead();
     }
 
-    private protected override void Wait(long timeout)
+    private protected override void Wait(long timeoutNs)
     {
-        var result = _ring.Enter(timeout == 0 || _silentSends.HasWaiter ? 0u : 1u, timeout);
+        var result = _ring.Enter(timeoutNs == 0 || _silentSends.HasWaiter ? 0u : 1u, timeoutNs);
         SyscallCount = _ring.EnterCount;
         OnWoken();
         if (result < 0)
@@ -175,7 +175,7 @@ internal sealed unsafe class UringReactor : KernelReactor
 
     private static void Complete(ICompletionHandler? handler, UringOperation operation, Cqe completion)
     {
-        // Nearly all of them are connections, and this call is direct.
+        // Nearly all handlers are connections, and this avoids an interface call.
         if (handler is UringConnection connection)
             connection.OnCompleted(operation, completion.Result, completion.Flags);
         else

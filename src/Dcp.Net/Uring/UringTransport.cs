@@ -10,12 +10,12 @@ internal sealed class UringTransport(UringReactor[] reactors, Action<string>? lo
 
     /// <exception cref="UringException">The kernel has refused. <see cref="UringProbe"/> tells in advance whether it
     /// would.</exception>
-    internal static UringTransport Start(int reactors, TimeProvider clock, Action<string>? log)
+    internal static UringTransport Start(int reactorCount, TimeProvider clock, Action<string>? log)
     {
         List<UringReactor> started = [];
         try
         {
-            for (var i = 0; i < reactors; i++)
+            for (var i = 0; i < reactorCount; i++)
                 started.Add(new UringReactor(i, clock));
         }
         catch (UringException)

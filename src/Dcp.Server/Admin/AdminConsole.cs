@@ -66,10 +66,17 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         var counters = _stats.GetCounters(session.Reactor);
         counters.Queries++;
         counters.Transactions++;
-        var text = CommandParser.Parse(query, control.Cluster is not null);
-        ConsoleContext call = new(session, control, _stats, isAdmin, text ?? new ParsedCommand("", "", null), query);
-        var target = ParsedTargetCommand.Parse(query, out var isSetTarget);
-        return isSetTarget ? CommandTable.RunAsync(call, target) : CommandTable.RunAsync(call, text);
+        var command = CommandParser.Parse(query, control.Cluster is not null);
+        ConsoleContext context = new(
+            session,
+            control,
+            _stats,
+            isAdmin,
+            command ?? new ParsedCommand("", "", null),
+            query
+        );
+        var targetCommand = ParsedTargetCommand.Parse(query, out var isSetTarget);
+        return isSetTarget ? CommandTable.RunAsync(context, targetCommand) : CommandTable.RunAsync(context, command);
     }
 
     /// <summary>The next query; null if there is none, or if the session has ended with a reason.</summary>

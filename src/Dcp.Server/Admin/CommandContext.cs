@@ -8,10 +8,10 @@ using Dcp.Wire;
 namespace Dcp.Server.Admin;
 
 /// <summary>
-/// A running command, with the objects that it may use and its way to answer, wherever it came from. On
+/// The context of a running command, from the console or another node: what it may use, and how it responds. On
 /// <see cref="Reactor"/>.
 /// </summary>
-internal abstract class CommandContext(IPoolerControl control, ParsedCommand text)
+internal abstract class CommandContext(IPoolerControl control, ParsedCommand parsed)
 {
     private protected static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -22,10 +22,10 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand tex
     internal abstract Reactor Reactor { get; }
 
     /// <summary>The second word, or empty.</summary>
-    internal string Argument => text.Argument;
+    internal string Argument => parsed.Argument;
 
-    /// <summary>The time behind it, as it was written; null: there is none.</summary>
-    internal string? Time => text.Time;
+    /// <summary>The duration after the argument, unparsed; null if there is none.</summary>
+    internal string? DurationText => parsed.DurationText;
 
     /// <summary>Reports success.</summary>
     internal abstract void Complete(string tag);
@@ -33,14 +33,14 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand tex
     /// <summary>Sends a notice at once, if the command's sender can receive one.</summary>
     internal virtual void Notice(string message, string? detail = null) { }
 
-    /// <summary>The command's <see cref="Time"/>, or the default. Null after an error was sent.</summary>
+    /// <summary>The command's <see cref="DurationText"/>, or the default. Null after an error was sent.</summary>
     internal TimeSpan? ParseTime(string command, TimeSpan defaultTime)
     {
-        if (Time is null)
+        if (DurationText is null)
             return defaultTime;
-        if (ValueKinds.Seconds.TryParse(Time, out var time))
+        if (ValueKinds.Seconds.TryParse(DurationText, out var time))
             return time;
-        Error($"{command} expects a duration such as 90 or 5min, not '{Time}'");
+        Error($"{command} expects a duration such as 90 or 5min, not '{DurationText}'");
         return null;
     }
 
@@ -49,12 +49,12 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand tex
 
     /// <summary>
     /// Waits until <paramref name="isDone"/> returns true, calling it repeatedly. False if the wait ended in another
-    /// way; the client then already has its answer.
+    /// way; the sender then needs no further response.
     /// </summary>
     /// <param name="onCanceled">Undoes the beginning of the command if its sender cancels it.</param>
     internal abstract ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null);
 
-    /// <summary>Logs the administrator who has changed the process.</summary>
+    /// <summary>Logs that an administrator has issued the command.</summary>
     internal void Log(string command) =>
         Host.Log.Note(Argument.Length == 0 ? $"{command} command issued" : $"{command} '{Argument}' command issued");
 
@@ -80,7 +80,7 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand tex
 
         var database = mustExist
             ? Host.Registry.Databases.FirstOrDefault(found => found.Name == Argument)
-            : Host.Registry.Find(Argument);
+            : Host.Registry.FindOrCreate(Argument);
         if (database is null)
             Error($"no such database: {Argument}");
         return database;

@@ -10,7 +10,7 @@ namespace Dcp.Server.Admin;
 /// </summary>
 internal static class CommandParser
 {
-    private const string AllNodes = "CLUSTER";
+    private const string AllNodesKeyword = "CLUSTER";
 
     /// <summary>The commands with a time after their argument.</summary>
     private static readonly string[] s_timedCommands = ["PAUSE", "RECONNECT_CLIENTS", "WAIT_CLOSE"];
@@ -29,14 +29,14 @@ internal static class CommandParser
             return new ParsedCommand(word, "", null);
         if (!hasSeparator)
             return null;
-        if (hasCluster && cursor.EndsWith(AllNodes))
+        if (hasCluster && cursor.IsRestOnly(AllNodesKeyword))
             return new ParsedCommand(word, "", null, IsForAllNodes: true);
         if (!cursor.TryWord(out var argument))
             return null;
         hasSeparator = cursor.SkipBlanks();
         if (cursor.AtEnd)
             return new ParsedCommand(word, argument, null);
-        if (hasSeparator && cursor.EndsWith(AllNodes))
+        if (hasSeparator && cursor.IsRestOnly(AllNodesKeyword))
             return new ParsedCommand(word, argument, null, IsForAllNodes: true);
         if (hasSeparator && s_timedCommands.Contains(word, StringComparer.OrdinalIgnoreCase))
             return WithTime(new ParsedCommand(word, argument, null), ref cursor);
@@ -51,15 +51,15 @@ internal static class CommandParser
         return cursor.AtEnd ? new ParsedCommand(word, argument, value) : null;
     }
 
-    private static ParsedCommand? WithTime(ParsedCommand text, ref Cursor cursor)
+    private static ParsedCommand? WithTime(ParsedCommand command, ref Cursor cursor)
     {
         if (!cursor.TryWord(out var time))
             return null;
-        text = text with { Time = time };
+        command = command with { DurationText = time };
         var hasSeparator = cursor.SkipBlanks();
         if (cursor.AtEnd)
-            return text;
-        return hasSeparator && cursor.EndsWith(AllNodes) ? text with { IsForAllNodes = true } : null;
+            return command;
+        return hasSeparator && cursor.IsRestOnly(AllNodesKeyword) ? command with { IsForAllNodes = true } : null;
     }
 
     private static bool EqualsIgnoreCase(string word, string other) =>
@@ -82,7 +82,7 @@ internal static class CommandParser
         }
 
         /// <summary>The rest consists only of this word, without quotes and in any case.</summary>
-        internal readonly bool EndsWith(string word)
+        internal readonly bool IsRestOnly(string word)
         {
             if (!text.AsSpan(_position).StartsWith(word, StringComparison.OrdinalIgnoreCase))
                 return false;
@@ -91,7 +91,7 @@ internal static class CommandParser
             return afterWord.AtEnd;
         }
 
-        /// <summary>False if there were none.</summary>
+        /// <summary>Skips whitespace. False if there was none.</summary>
         internal bool SkipBlanks()
         {
             var start = _position;

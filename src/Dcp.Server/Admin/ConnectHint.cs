@@ -8,18 +8,18 @@ namespace Dcp.Server.Admin;
 internal static class ConnectHint
 {
     /// <summary>Null if there is no database, or no address for clients.</summary>
-    /// <param name="listening">The addresses that dcp listens on now, in the order of the file.</param>
-    internal static string? FormatCommand(DcpConfig config, IReadOnlyList<EndPoint> listening)
+    /// <param name="endPoints">The addresses that dcp listens on now, in the order of the file.</param>
+    internal static string? FormatCommand(DcpConfig config, IReadOnlyList<EndPoint> endPoints)
     {
         var database = config.Databases.Values.OrderBy(entry => entry.At.Line).FirstOrDefault()?.Name;
-        if ((database is null && config.Fallback is null) || ChooseHost(config, listening) is not { } host)
+        if ((database is null && config.Fallback is null) || ChooseHost(config, endPoints) is not { } host)
             return null;
         return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {ShellQuote(database ?? "DATABASE")}";
     }
 
-    private static string? ChooseHost(DcpConfig config, IReadOnlyList<EndPoint> listening)
+    private static string? ChooseHost(DcpConfig config, IReadOnlyList<EndPoint> endPoints)
     {
-        foreach (var endPoint in listening)
+        foreach (var endPoint in endPoints)
         {
             if (endPoint is IPEndPoint { Address: var address })
                 return address.Equals(IPAddress.Any) ? "127.0.0.1"
@@ -27,7 +27,7 @@ internal static class ConnectHint
                     : address.ToString();
         }
 
-        return listening.Any(endPoint => endPoint is UnixDomainSocketEndPoint)
+        return endPoints.Any(endPoint => endPoint is UnixDomainSocketEndPoint)
             ? ShellQuote(Path.GetFullPath(config.Pooler.UnixSocketDir))
             : null;
     }

@@ -11,13 +11,13 @@ internal sealed class ConsoleContext(
     IPoolerControl control,
     ConsoleStats stats,
     bool isAdmin,
-    ParsedCommand text,
+    ParsedCommand parsed,
     string query
-) : CommandContext(control, text)
+) : CommandContext(control, parsed)
 {
     private const int MaxEchoLength = 1000;
 
-    private readonly ParsedCommand _text = text;
+    private readonly ParsedCommand _parsed = parsed;
 
     internal ClientSession Session => session;
 
@@ -29,7 +29,7 @@ internal sealed class ConsoleContext(
     internal bool IsAdmin => isAdmin;
 
     /// <summary>The value of a SET.</summary>
-    internal string Value => _text.Value ?? "";
+    internal string Value => _parsed.Value ?? "";
 
     internal override void Complete(string tag)
     {
@@ -71,10 +71,10 @@ internal sealed class ConsoleContext(
     /// </summary>
     internal override async ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null)
     {
-        var stop = false;
+        var isCanceled = false;
         session.CancelCallback = () =>
         {
-            stop = true;
+            isCanceled = true;
             session.Signal.Set();
         };
         try
@@ -82,11 +82,11 @@ internal sealed class ConsoleContext(
             while (!isDone())
             {
                 var timer = session.Reactor.Schedule(PollInterval, session.Signal.Set);
-                var alive = await session.WaitForEventAsync();
+                var isAlive = await session.WaitForEventAsync();
                 timer.Cancel();
-                if (!alive)
+                if (!isAlive)
                     return false;
-                if (!stop)
+                if (!isCanceled)
                     continue;
                 onCanceled?.Invoke();
                 Error("canceling statement due to user request", SqlState.QueryCanceled);

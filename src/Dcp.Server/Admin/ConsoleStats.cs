@@ -5,7 +5,7 @@ namespace Dcp.Server.Admin;
 
 /// <summary>
 /// The stats of SHOW STATS: those of the pools by database, those of the console itself, and their history. Any
-/// thread, except <see cref="OnHeartbeat"/>, which is for a single one.
+/// thread, except <see cref="OnHeartbeat"/>, which only one thread may call.
 /// </summary>
 internal sealed class ConsoleStats(IPoolerControl control)
 {

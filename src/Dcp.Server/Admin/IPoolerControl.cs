@@ -32,7 +32,7 @@ internal interface IPoolerControl
     IClusterControl? Cluster { get; }
 
     /// <summary>The service that knows which node has which address; null if there is none.</summary>
-    IClusterManager? Manager { get; }
+    IClusterManager? ClusterManager { get; }
 
     /// <summary>The files at the last start or reload.</summary>
     LoadedFiles LoadedFiles { get; }
@@ -40,12 +40,12 @@ internal interface IPoolerControl
     /// <summary>The sockets that listen for clients.</summary>
     IEnumerable<(EndPoint EndPoint, int Descriptor)> Listeners { get; }
 
-    /// <summary>dcp listens on this address of entries of [databases].</summary>
+    /// <summary>Returns true if dcp listens on this address from a [databases] entry.</summary>
     bool ListensOn(BindAddress address);
 
     /// <summary>
-    /// Reads the configuration and its files again, so not on a reactor. Null if the new configuration applies;
-    /// otherwise its problems, and the old one stays.
+    /// Reloads the configuration and its files. Blocks, so do not call it on a reactor. Null if the new configuration
+    /// applies; otherwise its problems, and the old one stays.
     /// </summary>
     IReadOnlyList<ConfigProblem>? Reload();
 
@@ -57,9 +57,9 @@ internal interface IPoolerControl
 
     /// <summary>
     /// Hands the process's sockets over to another process, through the Unix socket with this descriptor, and ends when
-    /// none is left. With a negative one there is no such socket, and another process may try.
+    /// none is left. A negative descriptor abandons the takeover, so that another process may try.
     /// </summary>
-    void HandOver(int channel);
+    void HandOver(int channelDescriptor);
 
     /// <summary>Begins a shutdown. A second call, or an immediate one, ends the process at once.</summary>
     void Shutdown(ShutdownMode mode);

@@ -2,7 +2,7 @@ using Dcp.Server.Admin.Commands;
 
 namespace Dcp.Server.Admin;
 
-/// <summary>Runs a command for all nodes on this node.</summary>
+/// <summary>Runs this node's part of a cluster-wide command.</summary>
 internal static class NodeCommandRunner
 {
     /// <summary>Time limit for a command on one node. PAUSE needs it most, because it waits for clients.</summary>
@@ -11,20 +11,20 @@ internal static class NodeCommandRunner
     /// <summary>Runs the command. Any thread; the answer comes within <see cref="Timeout"/>.</summary>
     internal static async Task<(bool Ok, string Text)> RunAsync(IPoolerControl control, string command)
     {
-        if (CommandParser.Parse(command) is not { } text || CommandTable.FindForNodes(text) is not { } found)
+        if (CommandParser.Parse(command) is not { } parsed || CommandTable.FindForNodes(parsed) is not { } nodeCommand)
             return (false, $"this dcp does not support '{command}'");
-        NodeContext call = new(control, text, Timeout);
+        NodeContext context = new(control, parsed, Timeout);
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        call.Reactor.Post(() => _ = RunAsync(call, found, done));
+        context.Reactor.Post(() => _ = RunAsync(context, nodeCommand, done));
         await done.Task.ConfigureAwait(false);
-        return (call.Succeeded, call.Text);
+        return (context.Succeeded, context.ResultText);
     }
 
-    private static async Task RunAsync(NodeContext call, NodeCommand command, TaskCompletionSource done)
+    private static async Task RunAsync(NodeContext context, NodeCommand command, TaskCompletionSource done)
     {
         try
         {
-            await call.Host.Log.WatchAsync(command.RunLocalAsync(call), command.Name);
+            await context.Host.Log.WatchAsync(command.RunLocalAsync(context), command.Name);
         }
         finally
         {

@@ -4,10 +4,10 @@ using Dcp.Wire;
 namespace Dcp.Server.Admin;
 
 /// <summary>
-/// A command for all nodes, running on this one. The answer is a text, and comes within a time limit.
+/// The context of a cluster-wide command on this node. The result is a text, produced within a time limit.
 /// </summary>
-internal sealed class NodeContext(IPoolerControl control, ParsedCommand text, TimeSpan timeout)
-    : CommandContext(control, text)
+internal sealed class NodeContext(IPoolerControl control, ParsedCommand parsed, TimeSpan timeout)
+    : CommandContext(control, parsed)
 {
     private long? _startedAt;
 
@@ -15,12 +15,12 @@ internal sealed class NodeContext(IPoolerControl control, ParsedCommand text, Ti
 
     internal bool Succeeded { get; private set; }
 
-    internal string Text { get; private set; } = "no answer";
+    internal string ResultText { get; private set; } = "no answer";
 
-    internal override void Complete(string tag) => (Succeeded, Text) = (true, tag);
+    internal override void Complete(string tag) => (Succeeded, ResultText) = (true, tag);
 
     internal override void Error(string message, string sqlState = SqlState.ProtocolViolation, string? detail = null) =>
-        (Succeeded, Text) = (false, message);
+        (Succeeded, ResultText) = (false, message);
 
     internal override async ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null)
     {

@@ -5,11 +5,11 @@ namespace Dcp.Server.Admin;
 /// <param name="Argument">Its second word, or empty; the key of a SET.</param>
 /// <param name="Value">The value of a SET; null for every other command.</param>
 /// <param name="IsForAllNodes">The last word is CLUSTER, without quotes, and is not the argument.</param>
-/// <param name="Time">The word behind the argument, where the command takes a time.</param>
+/// <param name="DurationText">The word after the argument, if the command takes a duration.</param>
 internal sealed record ParsedCommand(
     string Verb,
     string Argument,
     string? Value,
     bool IsForAllNodes = false,
-    string? Time = null
+    string? DurationText = null
 );

@@ -23,10 +23,10 @@ internal sealed record ParsedTargetCommand(string Owner, string Name, string Pro
         if (!isSetTarget || words.Length != 5)
             return null;
         var path = words[2].Trim('"');
-        var slash = path.IndexOf('/', StringComparison.Ordinal);
+        var slashIndex = path.IndexOf('/', StringComparison.Ordinal);
         var property = words[3].ToUpperInvariant();
-        return slash > 0 && property is "STATE" or "WEIGHT"
-            ? new ParsedTargetCommand(path[..slash], path[(slash + 1)..], property, words[4].Trim('\'', '"'))
+        return slashIndex > 0 && property is "STATE" or "WEIGHT"
+            ? new ParsedTargetCommand(path[..slashIndex], path[(slashIndex + 1)..], property, words[4].Trim('\'', '"'))
             : null;
     }
 }

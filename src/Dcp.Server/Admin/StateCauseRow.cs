@@ -15,12 +15,12 @@ internal sealed record StateCauseRow(
 )
 {
     /// <summary>The statements of all databases, the most expensive first. Any thread.</summary>
-    internal static IEnumerable<StateCauseRow> ReadAll(DatabaseRegistry catalog) =>
-        from database in catalog.Databases
+    internal static IEnumerable<StateCauseRow> ReadAll(DatabaseRegistry registry) =>
+        from database in registry.Databases
         from cost in database.StateCosts.All
-        select From(database, cost) into line
-        orderby line.Probes + line.Resets descending, line.Database, line.User, line.Statement
-        select line;
+        select From(database, cost) into row
+        orderby row.Probes + row.Resets descending, row.Database, row.User, row.Statement
+        select row;
 
     private static StateCauseRow From(Database database, StateCost cost) =>
         new(

@@ -38,7 +38,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         foreach (var (pool, tracker) in _trackers)
         {
             if (pool.IsRemoved && _trackers.Remove(pool))
-                End(pool, tracker);
+                ResolveProblem(pool, tracker);
         }
 
         var pools = control.Host.Pools.All;
@@ -48,67 +48,70 @@ internal sealed class StateCostMonitor(IPoolerControl control)
 
     private void Check(Pool pool)
     {
-        var now = CostTotals.From(pool);
+        var totals = CostTotals.From(pool);
         if (!_trackers.TryGetValue(pool, out var tracker))
             _trackers[pool] = tracker = new Tracker();
-        var transactions = now.Transactions - tracker.Previous.Transactions;
+        var transactions = totals.Transactions - tracker.Previous.Transactions;
 
-        // One transaction often causes both, so the sum would count it twice.
-        var costly = Math.Max(now.Probes - tracker.Previous.Probes, now.Resets - tracker.Previous.Resets);
-        tracker.Previous = now;
+        // One transaction often causes both a probe and a reset, so the sum would count it twice.
+        var costlyTransactions = Math.Max(
+            totals.Probes - tracker.Previous.Probes,
+            totals.Resets - tracker.Previous.Resets
+        );
+        tracker.Previous = totals;
 
         // A problem ends at half the limits, so that a pool near them does not fill the log.
         var scale = tracker.IsReported ? 0.5 : 1;
-        if (transactions < MinTransactions * scale || costly < transactions * CostThreshold * scale)
+        if (transactions < MinTransactions * scale || costlyTransactions < transactions * CostThreshold * scale)
         {
-            End(pool, tracker);
+            ResolveProblem(pool, tracker);
             return;
         }
 
-        var before = tracker.Costs;
+        var previousCosts = tracker.Costs;
         tracker.Costs = pool
             .Database.StateCosts.All.Where(cost => cost.User == pool.User.Name)
             .ToDictionary(cost => cost, cost => cost.Probes + cost.Resets);
-        if (before is null)
+        if (previousCosts is null)
             return;
 
-        var top = tracker
-            .Costs.Select(cost => (cost.Key.Cause, Growth: cost.Value - before.GetValueOrDefault(cost.Key)))
+        var topCause = tracker
+            .Costs.Select(cost => (cost.Key.Cause, Growth: cost.Value - previousCosts.GetValueOrDefault(cost.Key)))
             .Where(cost => cost.Growth > 0)
             .OrderByDescending(cost => cost.Growth)
             .Select(cost => cost.Cause)
             .FirstOrDefault();
-        Report(pool, tracker, Math.Min(100, costly * 100 / transactions), top);
+        Report(pool, tracker, Math.Min(100, costlyTransactions * 100 / transactions), topCause);
     }
 
-    private void Report(Pool pool, Tracker tracker, long percent, StateCause? top)
+    private void Report(Pool pool, Tracker tracker, long percent, StateCause? topCause)
     {
         var log = control.Host.Log;
         var text = Printable.Sanitize(
-            $"{pool.Name()}: session state is expensive: {percent} % of transactions cause a state query or a reset."
-                + (top is null ? "" : Explain(top))
+            $"{pool.GetName()}: session state is expensive: {percent} % of transactions cause a state query or a reset."
+                + (topCause is null ? "" : Explain(topCause))
         );
-        var advice = GetAdvice(top);
-        if (log.Problems.Add(ProblemKind.State, pool.Name(), text, tracker.IsReported ? 0 : 1, advice))
+        var advice = GetAdvice(topCause);
+        if (log.Problems.Add(ProblemKind.State, pool.GetName(), text, tracker.IsReported ? 0 : 1, advice))
             log.Warn($"{text} {advice}");
         tracker.IsReported = true;
     }
 
-    private void End(Pool pool, Tracker tracker)
+    private void ResolveProblem(Pool pool, Tracker tracker)
     {
-        if (tracker.IsReported && control.Host.Log.Problems.Resolve(ProblemKind.State, pool.Name()))
-            control.Host.Log.Note(Printable.Sanitize($"{pool.Name()}: session state is no longer expensive"));
+        if (tracker.IsReported && control.Host.Log.Problems.Resolve(ProblemKind.State, pool.GetName()))
+            control.Host.Log.Note(Printable.Sanitize($"{pool.GetName()}: session state is no longer expensive"));
         tracker.IsReported = false;
         tracker.Costs = null;
     }
 
-    private static string Explain(StateCause top) =>
-        $" The top statement, {Finding.Quote(top.Statement.Text)}, {top.Reason}.";
+    private static string Explain(StateCause topCause) =>
+        $" The top statement, {Finding.Quote(topCause.Statement.Text)}, {topCause.Reason}.";
 
     /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
-    private static string GetAdvice(StateCause? top) =>
-        $" {top?.Reason}".Contains(" sets ", StringComparison.Ordinal) ? LocalAdvice
-        : $"{top?.Reason}".Contains("calls ", StringComparison.Ordinal) ? HarmlessAdvice
+    private static string GetAdvice(StateCause? topCause) =>
+        $" {topCause?.Reason}".Contains(" sets ", StringComparison.Ordinal) ? LocalAdvice
+        : $"{topCause?.Reason}".Contains("calls ", StringComparison.Ordinal) ? HarmlessAdvice
         : $"{LocalAdvice} {HarmlessAdvice}";
 
     private readonly record struct CostTotals(long Transactions, long Probes, long Resets)

@@ -7,8 +7,8 @@ namespace Dcp.Server.Admin;
 internal static class StatementList
 {
     /// <summary>
-    /// The statement with most time in the database comes first. By the total it would be BEGIN, which only waits for
-    /// the others. The last line, without a database, has those that are not listed.
+    /// The statement with most time in the database comes first. Sorting by total time would put BEGIN first, which
+    /// only waits for a server. The last row, without a database, sums the unlisted statements.
     /// </summary>
     internal static async Task<IReadOnlyList<StatementRow>> ReadAsync(SessionHost host)
     {
@@ -22,9 +22,9 @@ internal static class StatementList
                 {
                     Stats = Sum(group.Select(item => item.Figures)),
                 })
-                .OrderBy(line => line.Database is null)
-                .ThenByDescending(line => line.DatabaseTime)
-                .ThenByDescending(line => line.Total),
+                .OrderBy(row => row.Database is null)
+                .ThenByDescending(row => row.DatabaseTime)
+                .ThenByDescending(row => row.TotalTime),
         ];
     }
 

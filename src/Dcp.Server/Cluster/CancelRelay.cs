@@ -7,7 +7,7 @@ namespace Dcp.Server.Cluster;
 
 /// <summary>
 /// Handles cancel requests that reached the wrong node. It asks all nodes, and the one whose client has the key cancels
-/// the query. Asking is on the group's thread, cancelling on the client's reactor.
+/// the query. Messages are handled on the group's thread, and the cancel runs on the client's reactor.
 /// </summary>
 internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<GroupMessage> send)
 {
@@ -17,7 +17,7 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<long, PendingCancel> _pending = new();
-    private HashSet<GroupMember> _others = [];
+    private HashSet<GroupMember> _otherMembers = [];
 
     private sealed class PendingCancel(HashSet<GroupMember> unanswered)
     {
@@ -32,22 +32,22 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
         if (_pending.Count >= MaxPending)
             return false;
         var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-        var started = await link.InvokeAsync(() =>
+        var pendingCancel = await link.InvokeAsync(() =>
         {
-            PendingCancel request = new([.. _others]);
-            if (_others.Count == 0)
+            PendingCancel request = new([.. _otherMembers]);
+            if (_otherMembers.Count == 0)
                 return null;
             _pending[id] = request;
             send(new NodeCancelRequest(id, processId, secret));
             return request;
         });
-        if (started is null)
+        if (pendingCancel is null)
             return false;
-        var limit =
+        var timeout =
             host.Settings.CancelWaitTimeout is var wait && wait > TimeSpan.Zero && wait < s_timeout ? wait : s_timeout;
         try
         {
-            return await started.Done.Task.WaitAsync(limit, host.Reactors[0].Clock);
+            return await pendingCancel.Done.Task.WaitAsync(timeout, host.Reactors[0].Clock);
         }
         catch (TimeoutException)
         {
@@ -62,16 +62,16 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
     /// <summary>Sets the list of other members. On the group's thread.</summary>
     internal void OnMembershipChanged(IEnumerable<GroupMember> others)
     {
-        _others = [.. others];
+        _otherMembers = [.. others];
         foreach (var request in _pending.Values)
         {
-            request.Unanswered.IntersectWith(_others);
+            request.Unanswered.IntersectWith(_otherMembers);
             if (request.Unanswered.Count == 0)
                 request.Done.TrySetResult(false);
         }
     }
 
-    /// <summary>Handles an answer. On the group's thread.</summary>
+    /// <summary>Handles a response. On the group's thread.</summary>
     internal void Receive(GroupMember from, NodeCancelResponse response)
     {
         if (!_pending.TryGetValue(response.Id, out var request) || !request.Unanswered.Remove(from))

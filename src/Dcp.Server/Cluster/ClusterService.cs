@@ -27,17 +27,17 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private readonly NodeTable _nodes;
     private readonly BudgetLedger _ledger;
     private readonly LocalDemand _demand;
-    private readonly CancelRelay _cancels;
-    private readonly CommandRelay _commands;
+    private readonly CancelRelay _cancelRelay;
+    private readonly CommandRelay _commandRelay;
     private readonly FenceMonitor _fenceMonitor;
     private readonly CorosyncLink _link;
     private readonly HashSet<(GroupMember, string)> _reportedProblems = [];
     private (IReadOnlyList<string> Names, long Since)? _pendingNodes;
     private bool _isStarted;
-    private string? _problem = "not connected to corosync yet";
+    private string? _connectionProblem = "not connected to corosync yet";
     private volatile IReadOnlyList<NodeStatus> _nodeRows = [];
     private volatile IReadOnlyList<BudgetStatus> _budgetRows = [];
-    private volatile int _quorum = NoContact;
+    private volatile int _quorumState = NoContact;
 
     /// <param name="findFencedNodes">Asks for the names of nodes that are certainly powered off; null if that is not
     /// possible.</param>
@@ -56,19 +56,19 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         _ledger = new BudgetLedger(host.Registry.Config.ClusterNodes.Count, Send);
         _ledger.SetNodes(_nodes.NodeIds);
         _demand = new LocalDemand(host.Registry, host.Pools, clock);
-        _cancels = new CancelRelay(host, _link, Send);
-        _commands = new CommandRelay(control, _link, _nodes, Send);
+        _cancelRelay = new CancelRelay(host, _link, Send);
+        _commandRelay = new CommandRelay(control, _link, _nodes, Send);
         _fenceMonitor = new FenceMonitor(_ledger, _link, _nodes, findFencedNodes, clock, _log);
-        host.CancelOnOtherNodes = _cancels.BroadcastAsync;
+        host.CancelOnOtherNodes = _cancelRelay.BroadcastAsync;
     }
 
     public IReadOnlyList<NodeStatus> Nodes => _nodeRows;
 
-    public bool? HasQuorum => _quorum == NoContact ? null : _quorum != 0;
+    public bool? HasQuorum => _quorumState == NoContact ? null : _quorumState != 0;
 
     public IReadOnlyList<BudgetStatus> Budgets => _budgetRows;
 
-    public Task<IReadOnlyList<NodeResult>> RunAsync(string command) => _commands.RunAsync(command);
+    public Task<IReadOnlyList<NodeResult>> RunAsync(string command) => _commandRelay.RunAsync(command);
 
     /// <summary>Starts the service. Only once.</summary>
     internal void Start()
@@ -90,37 +90,37 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         await Task.WhenAny(_link.DisposeAsync().AsTask(), Task.Delay(s_shutdownTimeout)).ConfigureAwait(false);
     }
 
-    void IGroupHandler.OnConnected(int node)
+    void IGroupHandler.OnConnected(int nodeId)
     {
-        if (!_nodes.IsNode(node))
+        if (!_nodes.IsConfiguredNode(nodeId))
         {
-            _problem = $"this host has corosync node ID {node}, which is not in [cluster]";
+            _connectionProblem = $"this host has corosync node ID {nodeId}, which is not in [cluster]";
             _ledger.OnDisconnected();
-            _log.Error($"cluster: {_problem}; not joining the other nodes");
-            Publish();
+            _log.Error($"cluster: {_connectionProblem}; not joining the other nodes");
+            PublishStatus();
             return;
         }
 
-        _problem = null;
-        _ledger.OnConnected(node);
-        _log.Note($"cluster: connected to corosync as {_nodes.GetName(node)} (node {node})");
+        _connectionProblem = null;
+        _ledger.OnConnected(nodeId);
+        _log.Note($"cluster: connected to corosync as {_nodes.GetName(nodeId)} (node {nodeId})");
     }
 
     void IGroupHandler.Receive(GroupEvent groupEvent)
     {
-        if (_problem is not null)
+        if (_connectionProblem is not null)
             return;
         switch (groupEvent)
         {
             case GroupEvent.MembershipChange { Members: var members }:
                 _log.Note(
-                    $"cluster: members are {string.Join(", ", members.Select(member => _nodes.GetName(member.Node)).Order(StringComparer.Ordinal))}"
+                    $"cluster: members are {string.Join(", ", members.Select(member => _nodes.GetName(member.NodeId)).Order(StringComparer.Ordinal))}"
                 );
                 _nodes.OnMembershipChanged(members);
                 _ledger.IsMismatched = _nodes.IsMismatched;
-                _cancels.OnMembershipChanged(members.Where(member => member.Node != _ledger.LocalNode));
-                _commands.OnMembershipChanged(members);
-                Send(new Hello(_version, _nodes.LayoutHash));
+                _cancelRelay.OnMembershipChanged(members.Where(member => member.NodeId != _ledger.LocalNode));
+                _commandRelay.OnMembershipChanged(members);
+                Send(new Hello(_version, _nodes.NodeListHash));
                 _ledger.OnMembershipChanged(members);
                 break;
             case GroupEvent.Quorum { IsQuorate: var isQuorate }:
@@ -138,19 +138,19 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                 break;
         }
 
-        Publish();
+        PublishStatus();
     }
 
     void IGroupHandler.OnDisconnected(string reason)
     {
-        if (_problem != reason)
+        if (_connectionProblem != reason)
             _log.Warn($"cluster: {reason}; this node continues alone with its guaranteed share and keeps retrying");
-        _problem = reason;
+        _connectionProblem = reason;
         _nodes.OnMembershipChanged([]);
-        _cancels.OnMembershipChanged([]);
-        _commands.OnMembershipChanged([]);
+        _cancelRelay.OnMembershipChanged([]);
+        _commandRelay.OnMembershipChanged([]);
         _ledger.OnDisconnected();
-        Publish();
+        PublishStatus();
     }
 
     void IGroupHandler.OnError(Exception exception) => _log.InternalError(exception, "cluster");
@@ -161,9 +161,9 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
             ApplyNodes(change.Names);
         _demand.Report(_ledger);
         _ledger.Rebalance();
-        if (_problem is null)
+        if (_connectionProblem is null)
             _fenceMonitor.OnTick();
-        Publish();
+        PublishStatus();
     }
 
     private void ApplyNodes(IReadOnlyList<string> names)
@@ -183,7 +183,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         if (GroupCodec.Decode(message.Bytes, out var problem) is not { } decoded)
         {
             if (_reportedProblems.Count < 100 && _reportedProblems.Add((from, problem)))
-                _log.Warn($"cluster: {_nodes.GetName(from.Node)} sent {problem}; ignoring it");
+                _log.Warn($"cluster: {_nodes.GetName(from.NodeId)} sent {problem}; ignoring it");
             return;
         }
 
@@ -193,34 +193,34 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                 _nodes.Receive(from, hello);
                 if (_nodes.IsMismatched && !_ledger.IsMismatched)
                     _log.Error(
-                        $"cluster: {_nodes.GetName(from.Node)} has a different node list in [cluster]; limits "
+                        $"cluster: {_nodes.GetName(from.NodeId)} has a different node list in [cluster]; limits "
                             + "are not shared until the lists match"
                     );
                 _ledger.IsMismatched = _nodes.IsMismatched;
                 break;
-            case NodeCancelRequest cancelRequest when from.Node != _ledger.LocalNode:
-                _cancels.Receive(cancelRequest);
+            case NodeCancelRequest cancelRequest when from.NodeId != _ledger.LocalNode:
+                _cancelRelay.Receive(cancelRequest);
                 break;
             case NodeCancelResponse cancelResponse:
-                _cancels.Receive(from, cancelResponse);
+                _cancelRelay.Receive(from, cancelResponse);
                 break;
             case NodeCommandRequest commandRequest:
-                _commands.Receive(_nodes.GetName(from.Node), commandRequest);
+                _commandRelay.Receive(_nodes.GetName(from.NodeId), commandRequest);
                 break;
             case NodeCommandResponse commandResponse:
-                _commands.Receive(from, commandResponse);
+                _commandRelay.Receive(from, commandResponse);
                 break;
             default:
-                _ledger.Receive(from.Node, decoded);
+                _ledger.Receive(from.NodeId, decoded);
                 break;
         }
     }
 
-    private void Publish()
+    private void PublishStatus()
     {
-        _nodeRows = _nodes.GetStatus(_ledger, _problem);
-        _quorum =
-            _problem is not null ? NoContact
+        _nodeRows = _nodes.GetStatus(_ledger, _connectionProblem);
+        _quorumState =
+            _connectionProblem is not null ? NoContact
             : _ledger.IsQuorate ? 1
             : 0;
         _budgetRows = BudgetRows.Create(_ledger, _nodes);

@@ -33,7 +33,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
     internal async Task<IReadOnlyList<NodeResult>> RunAsync(string command)
     {
         var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-        var started = await link.InvokeAsync(() =>
+        var pendingCommand = await link.InvokeAsync(() =>
             {
                 PendingCommand request = new(_members);
                 _pending[id] = request;
@@ -44,19 +44,19 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
             .ConfigureAwait(false);
         try
         {
-            await started
+            await pendingCommand
                 .Done.Task.WaitAsync(NodeCommandRunner.Timeout + s_gracePeriod, control.Host.Reactors[0].Clock)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            // The answers show which nodes are missing.
+            // The results show which nodes have not responded.
         }
 
         return await link.InvokeAsync(() =>
             {
                 _pending.Remove(id);
-                return nodes.NodeIds.Select(node => GetResult(started, node)).ToList();
+                return nodes.NodeIds.Select(node => GetResult(pendingCommand, node)).ToList();
             })
             .ConfigureAwait(false);
     }
@@ -78,7 +78,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         }
     }
 
-    /// <summary>Handles an answer. On the group's thread.</summary>
+    /// <summary>Handles a response. On the group's thread.</summary>
     internal void Receive(GroupMember from, NodeCommandResponse response)
     {
         if (!_pending.TryGetValue(response.Id, out var request) || !request.Results.ContainsKey(from))
@@ -102,11 +102,11 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         link.Post(() => send(new NodeCommandResponse(request.Id, ok, text)));
     }
 
-    private NodeResult GetResult(PendingCommand request, int node)
+    private NodeResult GetResult(PendingCommand request, int nodeId)
     {
-        var name = nodes.GetName(node);
-        var found = request.Results.FirstOrDefault(result => result.Key.Node == node);
-        if (found.Key.Node != node)
+        var name = nodes.GetName(nodeId);
+        var found = request.Results.FirstOrDefault(result => result.Key.NodeId == nodeId);
+        if (found.Key.NodeId != nodeId)
             return new NodeResult(name, false, "not reachable");
         return found.Value is { } reply
             ? new NodeResult(name, reply.Ok, reply.Text)

@@ -4,8 +4,8 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Cluster;
 
 /// <summary>
-/// While a node has no contact, asks the fencing service whether the node is off. Its connections are then free. On the
-/// group's thread, except for the query itself.
+/// While a node has no contact, asks the fencing service whether the node is off. If so, its share of the connection
+/// limits is released. On the group's thread, except for the query itself.
 /// </summary>
 internal sealed class FenceMonitor(
     BudgetLedger ledger,
@@ -28,7 +28,7 @@ internal sealed class FenceMonitor(
             findFencedNodes is null
             || _isQuerying
             || !ledger.IsSynced
-            || !ledger.InDoubt.Any()
+            || !ledger.NodesInDoubt.Any()
             || clock.GetTimestamp() < _nextQueryAt
         )
             return;
@@ -36,14 +36,15 @@ internal sealed class FenceMonitor(
         _ = log.WatchAsync(QueryAsync(ledger.ViewId), "cluster");
     }
 
-    /// <param name="view">The membership at the time of the query. The answer is only valid for this one.</param>
-    private async Task QueryAsync(long view)
+    /// <param name="viewId">The membership at the time of the query. The result is only valid for that
+    /// membership.</param>
+    private async Task QueryAsync(long viewId)
     {
-        IReadOnlyCollection<string> fenced = [];
+        IReadOnlyCollection<string> fencedNodes = [];
         try
         {
-            using CancellationTokenSource limit = new(s_timeout, clock);
-            fenced = await findFencedNodes!(limit.Token).ConfigureAwait(false);
+            using CancellationTokenSource timeoutSource = new(s_timeout, clock);
+            fencedNodes = await findFencedNodes!(timeoutSource.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -51,20 +52,20 @@ internal sealed class FenceMonitor(
         }
         finally
         {
-            link.Post(() => OnResult(view, fenced));
+            link.Post(() => OnResult(viewId, fencedNodes));
         }
     }
 
-    private void OnResult(long view, IReadOnlyCollection<string> fenced)
+    private void OnResult(long viewId, IReadOnlyCollection<string> fencedNodes)
     {
         _isQuerying = false;
         _nextQueryAt = clock.GetTimestamp() + (long)(s_interval.TotalSeconds * clock.TimestampFrequency);
-        foreach (var node in ledger.InDoubt.ToList())
+        foreach (var node in ledger.NodesInDoubt.ToList())
         {
-            if (!fenced.Contains(nodes.GetName(node)))
+            if (!fencedNodes.Contains(nodes.GetName(node)))
                 continue;
             log.Note($"cluster: {nodes.GetName(node)} is powered off; its share of the limits is released");
-            ledger.OnNodeOff(node, view);
+            ledger.OnNodeOff(node, viewId);
         }
     }
 }

@@ -1,5 +1,5 @@
 namespace Dcp.Server.Cluster;
 
 /// <summary>A process in the group.</summary>
-/// <param name="Node">The number of its host in Corosync.</param>
-internal readonly record struct GroupMember(int Node, int Process);
+/// <param name="NodeId">The number of its host in Corosync.</param>
+internal readonly record struct GroupMember(int NodeId, int ProcessId);

@@ -4,8 +4,8 @@ namespace Dcp.Server.Cluster;
 internal interface IGroupHandler
 {
     /// <summary>The contact to the local Corosync is established. A membership follows.</summary>
-    /// <param name="node">The number of this host in Corosync.</param>
-    void OnConnected(int node);
+    /// <param name="nodeId">The number of this host in Corosync.</param>
+    void OnConnected(int nodeId);
 
     void Receive(GroupEvent groupEvent);
 

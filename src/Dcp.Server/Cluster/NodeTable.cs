@@ -12,7 +12,7 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     private IReadOnlyList<GroupMember> _members = [];
 
     /// <summary>A number that differs between different lists of nodes (FNV-1a).</summary>
-    internal long LayoutHash =>
+    internal long NodeListHash =>
         (long)
             _names
                 .SelectMany(name => name + '\n')
@@ -21,13 +21,14 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     /// <summary>A member has another list of nodes, or is not in this one's list.</summary>
     internal bool IsMismatched =>
         _members.Any(member =>
-            !IsNode(member.Node) || (_hellos.TryGetValue(member, out var hello) && hello.LayoutHash != LayoutHash)
+            !IsConfiguredNode(member.NodeId)
+            || (_hellos.TryGetValue(member, out var hello) && hello.NodeListHash != NodeListHash)
         );
 
     /// <summary>The nodes' numbers in Corosync, without removed nodes.</summary>
     internal IReadOnlyList<int> NodeIds { get; private set; } = GetNodeIds(names);
 
-    internal bool IsNode(int node) => NodeIds.Contains(node);
+    internal bool IsConfiguredNode(int nodeId) => NodeIds.Contains(nodeId);
 
     internal void SetNodes(IReadOnlyList<string> names)
     {
@@ -37,7 +38,7 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
         _hellos.Clear();
     }
 
-    internal string GetName(int node) => IsNode(node) ? _names[node - 1] : $"node {node}";
+    internal string GetName(int nodeId) => IsConfiguredNode(nodeId) ? _names[nodeId - 1] : $"node {nodeId}";
 
     internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
@@ -51,15 +52,15 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     /// <param name="problem">The reason why there is no contact; null if there is.</param>
     internal IReadOnlyList<NodeStatus> GetStatus(BudgetLedger ledger, string? problem)
     {
-        List<NodeStatus> rows = [.. NodeIds.Select(node => Row(node, ledger, problem))];
+        List<NodeStatus> rows = [.. NodeIds.Select(nodeId => Row(nodeId, ledger, problem))];
         rows.AddRange(
             _members
-                .Where(member => !IsNode(member.Node))
+                .Where(member => !IsConfiguredNode(member.NodeId))
                 .Select(member => new NodeStatus(
-                    GetName(member.Node),
-                    member.Node,
+                    GetName(member.NodeId),
+                    member.NodeId,
                     "member",
-                    member.Process,
+                    member.ProcessId,
                     "",
                     "not listed in [cluster]"
                 ))
@@ -67,30 +68,30 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
         return rows;
     }
 
-    private NodeStatus Row(int node, BudgetLedger ledger, string? problem)
+    private NodeStatus Row(int nodeId, BudgetLedger ledger, string? problem)
     {
-        var name = _names[node - 1];
+        var name = _names[nodeId - 1];
         if (problem is not null)
-            return new NodeStatus(name, node, "unknown", 0, "", problem);
-        var nodeMembers = _members.Where(member => member.Node == node).ToList();
+            return new NodeStatus(name, nodeId, "unknown", 0, "", problem);
+        var nodeMembers = _members.Where(member => member.NodeId == nodeId).ToList();
         if (nodeMembers.Count == 0)
-            return new NodeStatus(name, node, ledger.GetKnowledge(node).IsOff ? "off" : "absent", 0, "", "");
+            return new NodeStatus(name, nodeId, ledger.GetKnowledge(nodeId).IsOff ? "off" : "absent", 0, "", "");
         _hellos.TryGetValue(nodeMembers[0], out var hello);
         var detail =
             nodeMembers.Count > 1 ? "more than one dcp process is running"
-            : hello is not null && hello.LayoutHash != LayoutHash ? "its node list in [cluster] differs"
-            : node == ledger.LocalNode && !ledger.IsQuorate ? "no quorum"
+            : hello is not null && hello.NodeListHash != NodeListHash ? "its node list in [cluster] differs"
+            : nodeId == ledger.LocalNode && !ledger.IsQuorate ? "no quorum"
             : "";
         return new NodeStatus(
             name,
-            node,
-            node == ledger.LocalNode ? "self" : "member",
-            nodeMembers[0].Process,
+            nodeId,
+            nodeId == ledger.LocalNode ? "self" : "member",
+            nodeMembers[0].ProcessId,
             hello?.Version ?? "",
             detail
         );
     }
 
     private static IReadOnlyList<int> GetNodeIds(IReadOnlyList<string> names) =>
-        [.. Enumerable.Range(1, names.Count).Where(node => names[node - 1].Length > 0)];
+        [.. Enumerable.Range(1, names.Count).Where(nodeId => names[nodeId - 1].Length > 0)];
 }

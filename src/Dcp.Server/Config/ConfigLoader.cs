@@ -13,8 +13,12 @@ namespace Dcp.Server.Config;
 public static class ConfigLoader
 {
     /// <summary>Reads a file. The configuration is null exactly when a problem is an error.</summary>
-    /// <param name="before">Has the users and rules that are kept if their file cannot be read.</param>
-    public static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(string path, DcpConfig? before = null)
+    /// <param name="previous">The previous configuration, whose users and HBA rules are kept if their files cannot be
+    /// read.</param>
+    public static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(
+        string path,
+        DcpConfig? previous = null
+    )
     {
         ProblemList problems = new();
         IniReader reader = new(problems, Sections.Validate);
@@ -22,20 +26,20 @@ public static class ConfigLoader
         // A file that cannot be read has no other problems.
         if (reader.Files.Count == 0)
             return (null, problems.ToList());
-        return Finish(reader, problems, path, before);
+        return BuildAndValidate(reader, problems, path, previous);
     }
 
     /// <summary>Reads a file, variables, or both. Variables override the file.</summary>
     /// <inheritdoc cref="Load(string, DcpConfig?)"/>
     internal static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(
         ConfigSource source,
-        DcpConfig? before = null
+        DcpConfig? previous = null
     )
     {
         if (source.Variables is null)
-            return Load(source.Name, before);
+            return Load(source.Name, previous);
         ProblemList problems = new();
-        var added = VariableConfig.Read(source.File, source.Variables, problems);
+        var variableEntries = VariableConfig.Read(source.File, source.Variables, problems);
         // Without the entry of a faulty variable, the other checks would report the wrong things.
         if (problems.HasErrors)
             return (null, problems.ToList());
@@ -44,7 +48,7 @@ public static class ConfigLoader
             reader.ReadFile(source.File);
         return source.File is not null && reader.Files.Count == 0
             ? (null, problems.ToList())
-            : Finish(reader, problems, source.Name, before, added);
+            : BuildAndValidate(reader, problems, source.Name, previous, variableEntries);
     }
 
     /// <summary>Reads a text as if it were in a file with this name.</summary>
@@ -53,7 +57,7 @@ public static class ConfigLoader
         ProblemList problems = new();
         IniReader reader = new(problems, Sections.Validate);
         reader.ReadText(text, file);
-        return Finish(reader, problems, file);
+        return BuildAndValidate(reader, problems, file);
     }
 
     /// <summary>
@@ -67,9 +71,11 @@ public static class ConfigLoader
         IniReader reader = new(problems, Sections.Validate) { FallbackDirectory = Path.GetDirectoryName(source.File) };
         if (source.File is not null)
             reader.ReadFile(source.File);
-        var added = source.Variables is null ? [] : VariableConfig.Read(source.File, source.Variables, problems).All;
+        var variableEntries = source.Variables is null
+            ? []
+            : VariableConfig.Read(source.File, source.Variables, problems).All;
         ConfigDraft draft = new(source.Name, problems);
-        foreach (var entry in reader.Entries.Concat(added).Where(entry => entry.Section == Sections.Pooler))
+        foreach (var entry in reader.Entries.Concat(variableEntries).Where(entry => entry.Section == Sections.Pooler))
             draft.Add(entry);
         return (problems.HasErrors ? null : draft.Pooler, problems.ToList(reader.Files));
     }
@@ -117,12 +123,12 @@ public static class ConfigLoader
         return changed with { HasNoUsers = GlobalChecks.HasNoUsers(changed) };
     }
 
-    private static (DcpConfig?, IReadOnlyList<ConfigProblem>) Finish(
+    private static (DcpConfig?, IReadOnlyList<ConfigProblem>) BuildAndValidate(
         IniReader reader,
         ProblemList problems,
         string path,
-        DcpConfig? before = null,
-        VariableEntries? added = null
+        DcpConfig? previous = null,
+        VariableEntries? variableEntries = null
     )
     {
         ConfigDraft draft = new(path, problems);
@@ -130,13 +136,13 @@ public static class ConfigLoader
             draft.BeginSection(section, at);
         foreach (var entry in reader.Entries)
             draft.Add(entry);
-        foreach (var entry in added?.All ?? [])
+        foreach (var entry in variableEntries?.All ?? [])
         {
             draft.BeginSection(entry.Section, entry.At);
             draft.Add(entry);
         }
 
-        if (reader.Entries.Count == 0 && added?.All.Any() != true && !problems.HasErrors)
+        if (reader.Entries.Count == 0 && variableEntries?.All.Any() != true && !problems.HasErrors)
         {
             problems.Error(draft.WholeFile, "the file contains no settings; add [databases] and [pgbouncer] sections");
             return (null, problems.ToList(reader.Files));
@@ -144,19 +150,19 @@ public static class ConfigLoader
 
         if (draft.Pooler.Strict)
             problems.MakeStrict();
-        var users = added?.Users ?? UserList.Empty;
+        var users = variableEntries?.Users ?? UserList.Empty;
         var fileUsers = LoadSecrets(draft, users);
-        var secrets = (fileUsers ?? before?.Secrets ?? UserList.Empty).Union(users);
-        var config = draft.Build(secrets, [.. reader.Files, .. added?.Files ?? []]) with
+        var secrets = (fileUsers ?? previous?.Secrets ?? UserList.Empty).Union(users);
+        var config = draft.Build(secrets, [.. reader.Files, .. variableEntries?.Files ?? []]) with
         {
             VariableUsers = users,
-            IsInContainer = added?.Variables.IsInContainer == true,
-            ReplacesPgBouncerImage = added?.ReplacesPgBouncerImage == true,
-            Hba = HbaFiles.Read(draft.Pooler, problems, draft.GetPosition) ?? before?.Hba ?? HbaRules.Empty,
+            IsInContainer = variableEntries?.Variables.IsInContainer == true,
+            ReplacesPgBouncerImage = variableEntries?.ReplacesPgBouncerImage == true,
+            Hba = HbaFiles.Read(draft.Pooler, problems, draft.GetPosition) ?? previous?.Hba ?? HbaRules.Empty,
         };
         // In a container, a mounted file often belongs to another user.
-        var isLocked = config.IsInContainer && fileUsers is null && Path.Exists(draft.Pooler.AuthFile);
-        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canRunAuthQuery: !isLocked) };
+        var isAuthFileUnreadable = config.IsInContainer && fileUsers is null && Path.Exists(draft.Pooler.AuthFile);
+        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canRunAuthQuery: !isAuthFileUnreadable) };
         GlobalChecks.Run(config, draft);
         TlsChecks.Run(config, draft);
         EntryChecks.Run(config, draft);
@@ -164,7 +170,7 @@ public static class ConfigLoader
         AddressChecks.Run(config, draft.Problems);
         WebChecks.Run(config, draft);
         PeerChecks.Run(config, draft);
-        if (added is not null && reader.Files.Count == 0)
+        if (variableEntries is not null && reader.Files.Count == 0)
             FilelessChecks.Run(config, draft);
         return (problems.HasErrors ? null : config, problems.ToList(reader.Files));
     }

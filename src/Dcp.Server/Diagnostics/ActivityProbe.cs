@@ -36,21 +36,21 @@ internal static class ActivityProbe
     /// <summary>Asks the host that has most of the pool's servers.</summary>
     internal static async Task<ActivitySnapshot> RunAsync(Pool pool)
     {
-        var (host, poolPids) = SideConnection.ChooseHost(pool);
-        ActivitySnapshot view = new(host, pool.Reactors[0].Clock.GetTimestamp());
-        if (poolPids.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } other)
-            return view with { Failure = $"this is not supported on {other.Dialect.Name}" };
+        var (host, poolServers) = SideConnection.ChooseHost(pool);
+        ActivitySnapshot snapshot = new(host, pool.Reactors[0].Clock.GetTimestamp());
+        if (poolServers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } unsupported)
+            return snapshot with { Failure = $"this is not supported on {unsupported.Dialect.Name}" };
         var (session, failure) = await SideConnection.OpenAsync(pool, host);
         if (session is null)
-            return WithFailure(view, failure!);
+            return WithFailure(snapshot, failure!);
         using (session)
-            return await ReadAsync(session, view, [.. poolPids.Select(server => server.ProcessId)]);
+            return await ReadAsync(session, snapshot, [.. poolServers.Select(server => server.ProcessId)]);
     }
 
     /// <param name="poolPids">The processes of the pool's servers.</param>
     private static async Task<ActivitySnapshot> ReadAsync(
         CheckSession session,
-        ActivitySnapshot view,
+        ActivitySnapshot snapshot,
         HashSet<int> poolPids
     )
     {
@@ -67,15 +67,15 @@ internal static class ActivityProbe
         if (failure is null)
             (rows, failure) = await session.QueryAsync(SessionsSql);
         if (failure is not null)
-            return WithFailure(view, failure);
+            return WithFailure(snapshot, failure);
         var blocked = samples.FindAll(sample => sample is { IsOwn: true, Wait: "Lock" });
-        return view with
+        return snapshot with
         {
             MeanActive =
                 (double)samples.Count(sample => sample.Wait is null or "IO" or "LWLock" or "IPC") / SampleCount,
             MeanBlocked = (double)blocked.Count / SampleCount,
             TopStatement = FindMostCommon(samples.Where(sample => sample.IsOwn).Select(sample => sample.Text)),
-            TopBlocked = FindMostCommon(blocked.Select(sample => sample.Text)),
+            TopBlockedStatement = FindMostCommon(blocked.Select(sample => sample.Text)),
             Backends = rows.Where(row => row.Length == 6)
                 .Select(ParseBackend)
                 .DistinctBy(backend => backend.ProcessId)
@@ -83,8 +83,8 @@ internal static class ActivityProbe
         };
     }
 
-    private static ActivitySnapshot WithFailure(ActivitySnapshot view, CheckResult failure) =>
-        view with
+    private static ActivitySnapshot WithFailure(ActivitySnapshot snapshot, CheckResult failure) =>
+        snapshot with
         {
             Failure = SideConnection.Describe(failure),
             IsTimeout = failure.IsTimeout,

@@ -3,8 +3,8 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Diagnostics;
 
 /// <summary>The sessions of one host of a database, as pg_stat_activity showed them. Immutable.</summary>
-/// <param name="At">The time before the probe, as a timestamp.</param>
-internal sealed record ActivitySnapshot(TargetState? Host, long At)
+/// <param name="Timestamp">The time before the probe, as a timestamp.</param>
+internal sealed record ActivitySnapshot(TargetState? Host, long Timestamp)
 {
     /// <summary>The reason why the database could not be asked; null if it has answered.</summary>
     internal string? Failure { get; init; }
@@ -22,7 +22,7 @@ internal sealed record ActivitySnapshot(TargetState? Host, long At)
     internal string? TopStatement { get; init; }
 
     /// <summary>The pool's statement that was seen waiting for a lock most often; null if none was.</summary>
-    internal string? TopBlocked { get; init; }
+    internal string? TopBlockedStatement { get; init; }
 
     /// <summary>The sessions at the end of the probe, by process.</summary>
     internal IReadOnlyDictionary<int, Backend> Backends { get; init; } = new Dictionary<int, Backend>();
@@ -32,7 +32,7 @@ internal sealed record ActivitySnapshot(TargetState? Host, long At)
     {
         if (
             !ReferenceEquals(holder.Host, Host)
-            || holder.Since > At
+            || holder.Since > Timestamp
             || !Backends.TryGetValue(holder.ProcessId, out var backend)
         )
             return null;

@@ -56,7 +56,7 @@ internal sealed class HostProber(PoolSet pools)
         && (
             // The checks of a host that they find down will show when it is back.
             (target.UnreachableReason is not null && target.IsHealthy)
-            || (target.ActiveCount > 0 && (isStalled || target.Health?.Report.Last is { IsTimeout: true }))
+            || (target.ActiveCount > 0 && (isStalled || target.Health?.Report.LastResult is { IsTimeout: true }))
         );
 
     private void Join(EndPoint endPoint, Database database, TargetState target)

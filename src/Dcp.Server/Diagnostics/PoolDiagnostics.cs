@@ -24,7 +24,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
 
     private readonly Reactor _reactor = host.Reactors[0];
     private readonly ConcurrentDictionary<Pool, PoolMonitor> _monitors = new(concurrencyLevel: 1, capacity: 1);
-    private readonly List<PoolMonitor> _suspects = [];
+    private readonly List<PoolMonitor> _suspectMonitors = [];
     private readonly HashSet<Database> _stalled = [];
     private readonly HostProber _hostProber = new(host.Pools);
     private readonly ServerWaitReporter _waitReporter = new(host);
@@ -33,17 +33,17 @@ internal sealed class PoolDiagnostics(SessionHost host)
 
     private bool IsWatched => IsWithin(Volatile.Read(ref _watchedAt), s_watchDuration);
 
-    /// <summary>The last answer of a pool's database; null if there is no recent one. Any thread.</summary>
+    /// <summary>The last activity snapshot of a pool's database; null if there is no recent one. Any thread.</summary>
     internal ActivitySnapshot? GetActivity(Pool pool) => _monitors.GetValueOrDefault(pool)?.Activity;
 
     /// <summary>Records that an operator is watching the problems. Any thread.</summary>
-    internal void Watch() => Volatile.Write(ref _watchedAt, _reactor.Clock.GetTimestamp());
+    internal void MarkWatched() => Volatile.Write(ref _watchedAt, _reactor.Clock.GetTimestamp());
 
-    /// <summary>As <see cref="Watch"/>. The first call also waits for the databases' answers. Any thread.</summary>
+    /// <summary>As <see cref="MarkWatched"/>. The first call also waits for the probes' results. Any thread.</summary>
     internal async Task WatchAsync()
     {
         var isFirst = !IsWatched;
-        Watch();
+        MarkWatched();
         if (!isFirst)
             return;
         TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -57,17 +57,17 @@ internal sealed class PoolDiagnostics(SessionHost host)
         if (IsWithin(_sampledAt, s_interval))
             return;
         _sampledAt = _reactor.Clock.GetTimestamp();
-        host.Pools.FailedLogins.OnHeartbeat();
+        host.Pools.LoginFailureReporter.OnHeartbeat();
         if (host.IsSuspended)
             return;
         SamplePools();
         _hostProber.Sample(_stalled);
         _waitReporter.Sample();
-        if (_suspects.Count == 0)
+        if (_suspectMonitors.Count == 0)
             return;
         if (IsWatched)
             StartProbes();
-        PoolMonitor[] due = [.. _suspects.Where(monitor => IsWatched || monitor.IsDue)];
+        PoolMonitor[] due = [.. _suspectMonitors.Where(monitor => IsWatched || monitor.IsAnalysisDue)];
         if (due.Length > 0)
             _ = host.Log.WatchAsync(AnalyzeAsync(due), "diagnosis");
     }
@@ -82,7 +82,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
                 monitor.ResolveProblems();
         }
 
-        _suspects.Clear();
+        _suspectMonitors.Clear();
         _stalled.Clear();
         var pools = host.Pools.All;
         for (var i = 0; i < pools.Count; i++)
@@ -92,29 +92,32 @@ internal sealed class PoolDiagnostics(SessionHost host)
             else
                 _monitors[pools[i]] = monitor = new PoolMonitor(pools[i]);
             if (monitor.IsTroubled || monitor.MayBeBlocked)
-                _suspects.Add(monitor);
+                _suspectMonitors.Add(monitor);
             if (monitor.IsStalled)
                 _stalled.Add(pools[i].Database);
         }
     }
 
-    /// <summary>Starts the probes that are due, first for the pools with the oldest answer.</summary>
+    /// <summary>Starts the probes that are due, first for the pools with the oldest snapshot.</summary>
     private void StartProbes()
     {
-        var free = MaxConcurrentProbes - _monitors.Count(entry => !entry.Value.Probe.IsCompleted);
+        var freeSlots = MaxConcurrentProbes - _monitors.Count(entry => !entry.Value.ProbeTask.IsCompleted);
         foreach (
-            var monitor in _suspects.Where(entry => entry.NeedsProbe).OrderBy(entry => entry.Activity?.At).Take(free)
+            var monitor in _suspectMonitors
+                .Where(entry => entry.NeedsProbe)
+                .OrderBy(entry => entry.Activity?.Timestamp)
+                .Take(freeSlots)
         )
             monitor.StartProbe();
     }
 
     private async Task CatchUpAsync()
     {
-        if (_suspects.Count == 0 || host.IsSuspended)
+        if (_suspectMonitors.Count == 0 || host.IsSuspended)
             return;
-        PoolMonitor[] suspects = [.. _suspects];
+        PoolMonitor[] suspects = [.. _suspectMonitors];
         StartProbes();
-        await Task.WhenAll(suspects.Select(monitor => monitor.Probe));
+        await Task.WhenAll(suspects.Select(monitor => monitor.ProbeTask));
         await AnalyzeAsync(suspects);
     }
 

@@ -6,10 +6,10 @@ namespace Dcp.Server.Diagnostics;
 /// <summary>The totals and the queue of a pool at one moment. Times are ticks of the clock.</summary>
 /// <param name="MaxWait">The wait of the first client in the queue.</param>
 /// <param name="MaxRequestAge">The age of the oldest request that a server has not answered.</param>
-/// <param name="MaxIdleInTransaction">The age of the oldest last request in a transaction that runs nothing.</param>
+/// <param name="MaxIdleInTransaction">The longest time since the last request of any idle transaction.</param>
 internal readonly record struct PoolLoad(
-    long At,
-    int Waiting,
+    long Timestamp,
+    int WaitingCount,
     long MaxWait,
     long MaxRequestAge,
     long MaxIdleInTransaction,
@@ -52,7 +52,7 @@ internal readonly record struct PoolLoad(
                 is not ServerConnection
                 {
                     State: ServerState.Active,
-                    DedicatedStartup: null,
+                    DedicatedStartupParameters: null,
                     LinkedClientId: not 0
                 } server
             )

@@ -16,7 +16,7 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>The time that the stats of a finding cover, and the minimum time between two probes.</summary>
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
 
-    /// <summary>Age at which an answer of the database says nothing about the present.</summary>
+    /// <summary>Age at which an activity snapshot is discarded as stale.</summary>
     private static readonly TimeSpan s_maxActivityAge = TimeSpan.FromSeconds(20);
 
     private readonly PoolTime _time = new(pool.Reactors[0].Clock.TimestampFrequency);
@@ -25,7 +25,7 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>
     /// The samples of the last period, from the one before the symptoms began; null without symptoms.
     /// </summary>
-    private Queue<PoolLoad>? _recent;
+    private Queue<PoolLoad>? _recentSamples;
     private int _troubledSamples;
     private int _healthySamples;
     private long? _analyzedAt;
@@ -35,11 +35,11 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>The kinds that the log has mentioned since the trouble began, as bits.</summary>
     private int _loggedKinds;
 
-    /// <summary>The last answer of the database; null if there is no recent one. Any thread may read.</summary>
+    /// <summary>The last activity snapshot; null if there is no recent one. Any thread may read.</summary>
     internal ActivitySnapshot? Activity { get; private set; }
 
     /// <summary>The last probe of the database.</summary>
-    internal Task Probe { get; private set; } = Task.CompletedTask;
+    internal Task ProbeTask { get; private set; } = Task.CompletedTask;
 
     /// <summary>The pool has had symptoms for a while, and had them in the last sample.</summary>
     internal bool IsTroubled => _troubledSamples >= DebounceSamples && _healthySamples == 0;
@@ -50,18 +50,19 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>Clients wait for a server, and no statement has finished since the last sample.</summary>
     internal bool IsStalled { get; private set; }
 
-    internal bool NeedsProbe => Probe.IsCompleted && (Activity is null || IsOlderThan(Activity.At, s_period));
+    internal bool NeedsProbe =>
+        ProbeTask.IsCompleted && (Activity is null || IsOlderThan(Activity.Timestamp, s_period));
 
     /// <summary>The findings need renewing, although no operator watches them.</summary>
-    internal bool IsDue =>
+    internal bool IsAnalysisDue =>
         (IsTroubled || _cause is not null) && (_analyzedAt is not { } at || IsOlderThan(at, s_period));
 
-    /// <summary>The pool gets no servers, which is a problem of its own.</summary>
-    private bool IsCutOff =>
+    /// <summary>The pool cannot open servers, which is reported as a separate problem.</summary>
+    private bool CannotOpenServers =>
         pool.Set.Log.Problems is var problems
         && (
-            problems.IsActive(ProblemKind.Login, pool.Name())
-            || problems.IsActive(ProblemKind.Password, pool.Name())
+            problems.IsActive(ProblemKind.Login, pool.GetName())
+            || problems.IsActive(ProblemKind.Password, pool.GetName())
             || problems.IsActive(ProblemKind.Hosts, pool.Database.Name)
             || problems.IsActive(ProblemKind.Database, pool.Database.Name)
         );
@@ -71,50 +72,55 @@ internal sealed class PoolMonitor(Pool pool)
     {
         var before = _load;
         _load = PoolLoad.From(pool);
-        if (Activity is { } activity && IsOlderThan(activity.At, s_maxActivityAge))
+        if (Activity is { } activity && IsOlderThan(activity.Timestamp, s_maxActivityAge))
             Activity = null;
-        Symptoms second = new(before, _load, _time);
+        Symptoms lastSecond = new(before, _load, _time);
         var isPaused = pool.Database.IsPaused || pool.Set.IsAllPaused;
-        IsStalled = second.IsStalled && _load.QueryTime == before.QueryTime && !isPaused;
-        MayBeBlocked = second.HasLongRequest && !isPaused;
+        IsStalled = lastSecond.IsStalled && _load.QueryTime == before.QueryTime && !isPaused;
+        MayBeBlocked = lastSecond.HasLongRequest && !isPaused;
         if (
-            second.HasForgottenTransaction
-            || ((second.HasWaitingClients || second.AbandonedCount > 0) && !isPaused && !IsCutOff)
+            lastSecond.HasLongIdleTransaction
+            || ((lastSecond.HasWaitingClients || lastSecond.AbandonedCount > 0) && !isPaused && !CannotOpenServers)
         )
         {
             (_troubledSamples, _healthySamples) = (_troubledSamples + 1, 0);
-            _recent ??= new([before]);
+            _recentSamples ??= new([before]);
         }
         else if (_troubledSamples < DebounceSamples || ++_healthySamples >= DebounceSamples)
         {
-            (_troubledSamples, _healthySamples, _recent) = (0, 0, null);
+            (_troubledSamples, _healthySamples, _recentSamples) = (0, 0, null);
             if (!MayBeBlocked || _cause != ProblemKind.Lock)
                 ResolveProblems();
         }
 
-        _recent?.Enqueue(_load);
-        while (_recent is { Count: > 2 } && IsOlderThan(_recent.Peek().At, s_period))
-            _recent.Dequeue();
+        _recentSamples?.Enqueue(_load);
+        while (_recentSamples is { Count: > 2 } && IsOlderThan(_recentSamples.Peek().Timestamp, s_period))
+            _recentSamples.Dequeue();
     }
 
-    internal void StartProbe() => Probe = pool.Set.Log.WatchAsync(ProbeAsync(), $"{pool.Name()} diagnosis");
+    internal void StartProbe() => ProbeTask = pool.Set.Log.WatchAsync(ProbeAsync(), $"{pool.GetName()} diagnosis");
 
     /// <summary>Reports the present findings, and ends the others.</summary>
     internal void Analyze(ILookup<Pool, ServerHolder> holders, HostProber prober)
     {
         if (pool.IsRemoved || !(IsTroubled || MayBeBlocked))
             return;
-        SlowPoolAnalyzer analyzer = new(pool, new Symptoms(_recent?.Peek() ?? _load, _load, _time), holders, Activity);
+        SlowPoolAnalyzer analyzer = new(
+            pool,
+            new Symptoms(_recentSamples?.Peek() ?? _load, _load, _time),
+            holders,
+            Activity
+        );
         var (cause, isSteady) = (analyzer.FindCause(), _troubledSamples >= DebounceSamples);
         // A frozen database looks like a full pool until its probe has timed out.
         if (cause?.Kind is ProblemKind.Pool && prober.IsProbing(pool.Database))
             return;
 
         // The waits of a stall are counted when it ends, and would then look like a pool that is too small.
-        if (_load.Waiting > 0 || cause?.Kind is not (ProblemKind.Pool or ProblemKind.Busy))
+        if (_load.WaitingCount > 0 || cause?.Kind is not (ProblemKind.Pool or ProblemKind.Busy))
             Report(ref _cause, isSteady || cause?.Kind == ProblemKind.Lock ? cause : null);
         Report(ref _effect, isSteady ? analyzer.FindOverload() : null);
-        _analyzedAt = _load.At;
+        _analyzedAt = _load.Timestamp;
     }
 
     /// <summary>Ends the pool's problems.</summary>
@@ -123,13 +129,13 @@ internal sealed class PoolMonitor(Pool pool)
         Report(ref _cause, null);
         Report(ref _effect, null);
         if (_loggedKinds != 0)
-            pool.Set.Log.Note(Printable.Sanitize($"{pool.Name()}: back to normal"));
+            pool.Set.Log.Note(Printable.Sanitize($"{pool.GetName()}: back to normal"));
         (_loggedKinds, _analyzedAt) = (0, null);
     }
 
     private async Task ProbeAsync() => Activity = await ActivityProbe.RunAsync(pool);
 
-    private bool IsOlderThan(long at, TimeSpan age) => _time.ToTimeSpan(_load.At - at) >= age;
+    private bool IsOlderThan(long at, TimeSpan age) => _time.ToTimeSpan(_load.Timestamp - at) >= age;
 
     private void Report(ref ProblemKind? reported, Finding? finding)
     {
@@ -139,10 +145,10 @@ internal sealed class PoolMonitor(Pool pool)
         if (finding is not null)
         {
             var (text, advice) = (
-                Printable.Sanitize($"{pool.Name()}: {finding.Text}"),
+                Printable.Sanitize($"{pool.GetName()}: {finding.Text}"),
                 Printable.Sanitize(finding.Advice)
             );
-            log.Problems.Add(finding.Kind, pool.Name(), text, old == reported ? 0 : 1, advice);
+            log.Problems.Add(finding.Kind, pool.GetName(), text, old == reported ? 0 : 1, advice);
 
             // A pool on the edge between two causes must not fill the log.
             var bit = 1 << (int)finding.Kind;
@@ -152,6 +158,6 @@ internal sealed class PoolMonitor(Pool pool)
         }
 
         if (old is { } kind && kind != reported)
-            log.Problems.Resolve(kind, pool.Name());
+            log.Problems.Resolve(kind, pool.GetName());
     }
 }

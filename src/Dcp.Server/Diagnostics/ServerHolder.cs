@@ -11,7 +11,7 @@ namespace Dcp.Server.Diagnostics;
 /// <param name="Pool">The pool of the server.</param>
 /// <param name="Since">The beginning of <paramref name="Use"/>, as a timestamp.</param>
 /// <param name="Duration">The time since then.</param>
-internal sealed record ServerHolder(Pool Pool, long Id, ServerUse Use, long Since, TimeSpan Duration)
+internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, long Since, TimeSpan Duration)
 {
     internal required string Application { get; init; }
 
@@ -27,7 +27,8 @@ internal sealed record ServerHolder(Pool Pool, long Id, ServerUse Use, long Sinc
     internal required string PinReason { get; init; }
 
     /// <summary>The client in a sentence, with the number that KILL_CLIENT needs.</summary>
-    internal string Name => Application.Length > 0 ? $"{Application} (client {Id})" : $"client {Id} from {Address}";
+    internal string Name =>
+        Application.Length > 0 ? $"{Application} (client {ClientId})" : $"client {ClientId} from {Address}";
 
     /// <summary><see cref="Use"/> in the words of the console and the page.</summary>
     internal string State =>
@@ -48,14 +49,14 @@ internal sealed record ServerHolder(Pool Pool, long Id, ServerUse Use, long Sinc
     /// <summary>Null without a server, and for replication, which never ends. On the session's reactor.</summary>
     internal static ServerHolder? From(ClientSession session)
     {
-        if (session.Lease.Server is not { DedicatedStartup: null } server)
+        if (session.Lease.Server is not { DedicatedStartupParameters: null } server)
             return null;
         var use =
             server.Replies.IsBusy ? ServerUse.Running
             : session.Lease.IsInTransaction ? ServerUse.IdleInTransaction
             : session.RetainsServer ? ServerUse.Pinned
             : ServerUse.Running;
-        var since = session.ActiveSince;
+        var since = session.ActivityStartedAt;
         return new ServerHolder(
             server.Pool,
             session.Id,

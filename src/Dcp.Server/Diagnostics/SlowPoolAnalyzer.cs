@@ -10,7 +10,7 @@ namespace Dcp.Server.Diagnostics;
 /// pool.
 /// </summary>
 /// <param name="allHolders">The clients of all pools that have a server. One of another pool may hold a lock.</param>
-/// <param name="activity">The last answer of the database; null if it was not asked.</param>
+/// <param name="activity">The last activity snapshot; null if the database was not probed.</param>
 internal sealed class SlowPoolAnalyzer(
     Pool pool,
     Symptoms symptoms,
@@ -26,21 +26,21 @@ internal sealed class SlowPoolAnalyzer(
         symptoms.IsQueueing && !symptoms.IsStalled
             ? $" Clients spend {FormatPercent(symptoms.WaitShare)} of their time waiting for a server connection, "
                 + $"{FormatDuration(symptoms.MeanWait)} per transaction."
-        : symptoms.Now.Waiting > 0
-            ? $" {FormatCount(symptoms.Now.Waiting, "client is", "clients are")} waiting for a server connection, "
+        : symptoms.Now.WaitingCount > 0
+            ? $" {FormatCount(symptoms.Now.WaitingCount, "client is", "clients are")} waiting for a server connection, "
                 + $"the oldest for {FormatDuration(symptoms.Time.ToTimeSpan(symptoms.Now.MaxWait))}."
         : "";
 
     private string ServersText => Plural.Format(_snapshot.Servers.Count, "server connection");
 
     /// <summary>The pool is not full, and is opening servers.</summary>
-    private bool IsOpening => _snapshot.Login > 0 && _snapshot.Login >= _snapshot.InUse;
+    private bool IsOpeningServers => _snapshot.Login > 0 && _snapshot.Login >= _snapshot.InUse;
 
     /// <summary>
     /// Expensive session state already says why clients wait, unless their transactions take far longer.
     /// </summary>
-    private bool IsExplained =>
-        pool.Set.Log.Problems.IsActive(ProblemKind.State, pool.Name()) && symptoms.HasShortTransactions;
+    private bool IsExplainedByStateCost =>
+        pool.Set.Log.Problems.IsActive(ProblemKind.State, pool.GetName()) && symptoms.HasShortTransactions;
 
     /// <summary>The cause; null if there is no problem, or if another one already explains it.</summary>
     internal Finding? FindCause() =>
@@ -49,11 +49,11 @@ internal sealed class SlowPoolAnalyzer(
         ?? FindIdleTransaction()
         ?? (
             symptoms.HasWaitingClients
-                ? FindPinnedServers() ?? FindContention() ?? (IsExplained ? null : DiagnoseCapacity())
+                ? FindPinnedServers() ?? FindContention() ?? (IsExplainedByStateCost ? null : DiagnoseCapacity())
                 : null
         );
 
-    /// <summary>The effect of the cause on clients that do not wait for it to end; null if none gives up.</summary>
+    /// <summary>Reports clients that abandon their requests; null if too few do.</summary>
     internal Finding? FindOverload()
     {
         if (!symptoms.HasAbandonedWaits)
@@ -61,11 +61,14 @@ internal sealed class SlowPoolAnalyzer(
         var clientsText = symptoms.Now.Abandoned.Application is { Length: > 0 } name
             ? $" The last one came from {name}."
             : "";
-        var (lost, answered) = (symptoms.AbandonedCount / symptoms.Seconds, symptoms.Transactions / symptoms.Seconds);
+        var (abandonedRate, completedRate) = (
+            symptoms.AbandonedCount / symptoms.Seconds,
+            symptoms.Transactions / symptoms.Seconds
+        );
         return new Finding(
             ProblemKind.Overload,
-            $"clients are giving up: {FormatNumber(lost)} requests per second are abandoned after "
-                + $"{FormatDuration(symptoms.MeanAbandonedWait)}, and {FormatNumber(answered)} complete.{clientsText}",
+            $"clients are giving up: {FormatNumber(abandonedRate)} requests per second are abandoned after "
+                + $"{FormatDuration(symptoms.MeanAbandonedWait)}, and {FormatNumber(completedRate)} complete.{clientsText}",
             "Retries add to the load, so retry less often and use exponential backoff."
                 + (pool.Settings.QueueTimeout > TimeSpan.Zero ? "" : " Set queue_timeout to fail fast.")
         );
@@ -103,47 +106,49 @@ internal sealed class SlowPoolAnalyzer(
         ).MaxBy(group => group.Count());
         if (waiters is null)
             return null;
-        var (clientsText, state, remedy) = DescribeBlocker(waiters.Key, activity!);
+        var (ownerText, state, remedy) = DescribeBlocker(waiters.Key, activity!);
         var example = waiters.First()!.Statement is { } text ? $", such as {Quote(text)}" : "";
         var count = FormatCount(waiters.Count(), "statement is waiting", "statements are waiting");
         return new Finding(
             ProblemKind.Lock,
-            $"{clientsText} holds a lock{state}. {count} for it{example}.{QueueText}",
+            $"{ownerText} holds a lock{state}. {count} for it{example}.{QueueText}",
             $"{remedy} With lock_timeout, waiting statements fail instead of filling the pool."
         );
     }
 
     /// <summary>The owner of a lock, what it does, and the way to end it.</summary>
-    private (string Owner, string State, string Remedy) DescribeBlocker(int process, ActivitySnapshot snapshot)
+    private (string Owner, string State, string Remedy) DescribeBlocker(int processId, ActivitySnapshot snapshot)
     {
-        if (process == 0)
+        if (processId == 0)
             return ("a prepared transaction", "", "Find it in pg_prepared_xacts.");
-        var session = snapshot.Backends.GetValueOrDefault(process);
-        var last = session?.Statement is { } text
+        var session = snapshot.Backends.GetValueOrDefault(processId);
+        var lastStatementText = session?.Statement is { } text
             ? $", {(session.State == "active" ? "executing" : "after")} {Quote(text)}"
             : "";
         var client = allHolders
-            .SelectMany(some => some)
-            .FirstOrDefault(one => one.ProcessId == process && ReferenceEquals(one.Host, snapshot.Host));
+            .SelectMany(poolHolders => poolHolders)
+            .FirstOrDefault(holder => holder.ProcessId == processId && ReferenceEquals(holder.Host, snapshot.Host));
         if (client is not null)
             return (
                 client.Name,
                 $" and has been {client.ActivityText} for {FormatDuration(client.Duration)}"
-                    + (snapshot.FindBackend(client)?.Statement is null ? "" : last),
-                $"KILL_CLIENT {client.Id} disconnects it."
+                    + (snapshot.FindBackend(client)?.Statement is null ? "" : lastStatementText),
+                $"KILL_CLIENT {client.ClientId} disconnects it."
             );
         return (
             session is { Application.Length: > 0 }
-                ? $"{session.Application} (backend PID {process})"
-                : $"backend PID {process}",
-            session?.State is { } word ? $" and has been {word} for {FormatDuration(session.Duration)}{last}" : "",
-            $"pg_terminate_backend({process}) terminates it."
+                ? $"{session.Application} (backend PID {processId})"
+                : $"backend PID {processId}",
+            session?.State is { } word
+                ? $" and has been {word} for {FormatDuration(session.Duration)}{lastStatementText}"
+                : "",
+            $"pg_terminate_backend({processId}) terminates it."
         );
     }
 
     /// <summary>
-    /// Idle transactions fill the pool, or one is very old. Without the database's answer, one is also suspected if
-    /// most other statements have hung since it became idle.
+    /// Idle transactions fill the pool, or one is very old. Without an activity snapshot, an idle transaction is also
+    /// suspected if most other statements have hung since it became idle.
     /// </summary>
     private Finding? FindIdleTransaction()
     {
@@ -155,26 +160,26 @@ internal sealed class SlowPoolAnalyzer(
                 holder.Duration <= oldest.Duration + Symptoms.LongThreshold && activity?.FindBackend(holder) is null
             );
         if (
-            oldest.Duration < Symptoms.ForgottenThreshold
+            oldest.Duration < Symptoms.LongIdleTransactionThreshold
             && !(symptoms.HasWaitingClients && IsHalfOfServers(idle.Length + stuckCount))
         )
             return null;
-        var last = activity?.FindBackend(oldest)?.Statement is { } text ? $", after {Quote(text)}" : "";
+        var lastStatementText = activity?.FindBackend(oldest)?.Statement is { } text ? $", after {Quote(text)}" : "";
         var stuckText = FormatCount(stuckCount, "statement has", "statements have");
         return new Finding(
             ProblemKind.Transaction,
-            $"{oldest.Name} has been idle in transaction for {FormatDuration(oldest.Duration)}{last}."
+            $"{oldest.Name} has been idle in transaction for {FormatDuration(oldest.Duration)}{lastStatementText}."
                 + (idle.Length > 1 ? $" Idle transactions hold {idle.Length} of {_snapshot.InUse} connections." : "")
                 + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
                 + QueueText,
-            $"KILL_CLIENT {oldest.Id} disconnects it. End transactions sooner, or set idle_transaction_timeout."
+            $"KILL_CLIENT {oldest.ClientId} disconnects it. End transactions sooner, or set idle_transaction_timeout."
         );
     }
 
     private Finding? FindPinnedServers()
     {
         var pinned = Array.FindAll(_holders, holder => holder.PinReason.Length > 0);
-        if (!IsHalfOfServers(pinned.Length) || IsOpening)
+        if (!IsHalfOfServers(pinned.Length) || IsOpeningServers)
             return null;
         var largestGroup = pinned
             .GroupBy(holder => (holder.Application, holder.PinReason))
@@ -193,10 +198,11 @@ internal sealed class SlowPoolAnalyzer(
     }
 
     /// <summary>
-    /// Many short transactions need the same rows: a quarter of the servers wait, and more than work.
+    /// Many short transactions need the same rows: a quarter of the servers wait for locks, and at least as many wait
+    /// as run.
     /// </summary>
     private Finding? FindContention() =>
-        activity is { TopBlocked: { } statement }
+        activity is { TopBlockedStatement: { } statement }
         && IsHalfOfServers(2 * activity.MeanBlocked)
         && activity.MeanBlocked >= activity.MeanActive
             ? new Finding(
@@ -209,7 +215,7 @@ internal sealed class SlowPoolAnalyzer(
 
     private Finding DiagnoseCapacity()
     {
-        if (IsOpening)
+        if (IsOpeningServers)
             return new Finding(
                 ProblemKind.Pool,
                 $"the database is slow to accept new connections.{QueueText}",
@@ -252,11 +258,11 @@ internal sealed class SlowPoolAnalyzer(
                 "Optimize the statements, or send fewer. A larger pool "
                     + (cores > 0 ? "will not help." : "helps only if the database has more cores than that.")
             );
-        var idle = symptoms.IdleShare;
+        var idleShare = symptoms.IdleShare;
         return new Finding(
             ProblemKind.Pool,
             $"the pool is too small with {ServersText}, and the database has spare capacity: {evidence}"
-                + (idle >= 0.5 ? $" Transactions are idle for {FormatPercent(idle)} of their time." : ""),
+                + (idleShare >= 0.5 ? $" Transactions are idle for {FormatPercent(idleShare)} of their time." : ""),
             pool.AutoSizer is null
                 ? "Raise pool_size, or set it to auto."
                 : "The pool is sized automatically. SHOW POOL_SIZES shows whether it has reached its limit."

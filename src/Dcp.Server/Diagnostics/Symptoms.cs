@@ -12,7 +12,7 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     internal static readonly TimeSpan LongThreshold = TimeSpan.FromSeconds(2);
 
     /// <summary>An idle transaction of this age is a problem even if no client waits. It holds back VACUUM.</summary>
-    internal static readonly TimeSpan ForgottenThreshold = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan LongIdleTransactionThreshold = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan s_shortTransaction = TimeSpan.FromMilliseconds(3);
     private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
@@ -25,7 +25,8 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     /// Waiting takes at least half of the clients' time, and on average a client is in the queue. Less than that is
     /// normal in a pool of the right size.
     /// </summary>
-    internal bool IsQueueing => WaitShare >= 0.5 && WaitTime >= Now.At - Before.At && MeanWait >= s_noticeableWait;
+    internal bool IsQueueing =>
+        WaitShare >= 0.5 && WaitTime >= Now.Timestamp - Before.Timestamp && MeanWait >= s_noticeableWait;
 
     internal bool HasWaitingClients => IsStalled || IsQueueing || HasAbandonedWaits;
 
@@ -33,7 +34,7 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
 
     internal bool HasLongRequest => Time.ToTimeSpan(Now.MaxRequestAge) >= LongThreshold;
 
-    internal bool HasForgottenTransaction => Time.ToTimeSpan(Now.MaxIdleInTransaction) >= ForgottenThreshold;
+    internal bool HasLongIdleTransaction => Time.ToTimeSpan(Now.MaxIdleInTransaction) >= LongIdleTransactionThreshold;
 
     /// <summary>On average, a transaction takes no longer than a few of dcp's own probes.</summary>
     internal bool HasShortTransactions =>
@@ -55,7 +56,7 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     internal TimeSpan MeanAbandonedWait =>
         Time.ToTimeSpan((Now.Abandoned.TotalWait - Before.Abandoned.TotalWait) / Math.Max(1, AbandonedCount));
 
-    internal double Seconds => Math.Max(0.001, Time.ToTimeSpan(Now.At - Before.At).TotalSeconds);
+    internal double Seconds => Math.Max(0.001, Time.ToTimeSpan(Now.Timestamp - Before.Timestamp).TotalSeconds);
 
     private long WaitTime => Now.WaitTime - Before.WaitTime;
 

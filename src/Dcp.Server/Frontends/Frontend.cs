@@ -14,7 +14,7 @@ internal sealed class Frontend : IListenerOwner
 {
     private readonly PoolerLog _log;
     private readonly TcpProxySessionList[] _sessions;
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly LinkedList<TcpProxySession> _queue = new();
     private readonly FrontendCounters _counters;
     private int _maxSessions;
@@ -57,7 +57,7 @@ internal sealed class Frontend : IListenerOwner
     internal int ClientCount => Volatile.Read(ref _clientCount);
 
     /// <summary>The socket options for connections to servers.</summary>
-    internal SocketSettings Sockets { get; private set; } = SocketSettings.Default;
+    internal SocketSettings ServerSocketSettings { get; private set; } = SocketSettings.Default;
 
     internal static string FormatTitle(FrontendConfig config) => $"frontend \"{config.Name}\"";
 
@@ -67,19 +67,19 @@ internal sealed class Frontend : IListenerOwner
     internal void Configure(FrontendConfig config)
     {
         Config = config;
-        Sockets = GetSocketSettings(config);
+        ServerSocketSettings = GetSocketSettings(config);
         _maxSessions = GetMaxSessions(config);
-        Targets.Configure(config.Balance, config.Servers, config.AllBackups);
+        Targets.Configure(config.Balance, config.Servers, config.UsesAllBackups);
         WakeNext();
     }
 
     /// <summary>Accepts a new client. On its reactor.</summary>
     public void Accept(Connection connection)
     {
-        Interlocked.Increment(ref _counters.Total);
+        Interlocked.Increment(ref _counters.TotalConnections);
         _counters.ConnectionRate.Increment();
-        var connected = Interlocked.Increment(ref _clientCount);
-        AtomicMax.Update(ref _peakClients, connected);
+        var clientCount = Interlocked.Increment(ref _clientCount);
+        AtomicMax.Update(ref _peakClients, clientCount);
         TcpProxySession session = new(this, connection);
         _sessions[connection.Reactor.Index].Add(session);
         _ = session.RunAsync();
@@ -109,7 +109,7 @@ internal sealed class Frontend : IListenerOwner
     internal AcquireResult TryAcquire(TcpProxySession session, BalanceRequest request, out TargetState? target)
     {
         AcquireResult result;
-        lock (_gate)
+        lock (_lock)
             result = AcquireLocked(session, request, out target);
         // There may be a slot for the next session too, or the one that this session cannot use.
         if (result is AcquireResult.Acquired or AcquireResult.NoTarget)
@@ -144,7 +144,7 @@ internal sealed class Frontend : IListenerOwner
 
     internal void Release(TargetState target)
     {
-        lock (_gate)
+        lock (_lock)
         {
             target.Release();
             _activeCount--;
@@ -153,10 +153,10 @@ internal sealed class Frontend : IListenerOwner
         WakeNext();
     }
 
-    /// <summary>Removes the session from the queue. If it had just been woken, the next one is.</summary>
+    /// <summary>Removes the session from the queue. If it had just been woken, wakes the next one instead.</summary>
     internal void LeaveQueue(TcpProxySession session)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (session.QueueNode is { } node)
                 _queue.Remove(node);
@@ -196,8 +196,8 @@ internal sealed class Frontend : IListenerOwner
             RecordStats(lastTarget.Outcomes, session);
         if (session.Target is { } target)
             Release(target);
-        _log.Closes.Increment(CloseSide.Frontend, session.Termination.Reason);
-        if (Config.Log)
+        _log.CloseCounts.Increment(CloseSide.Frontend, session.Termination.Reason);
+        if (Config.LogsConnections)
             TcpLogLine.Write(_log, session, this);
         Interlocked.Decrement(ref _clientCount);
     }
@@ -224,7 +224,7 @@ internal sealed class Frontend : IListenerOwner
     {
         get
         {
-            lock (_gate)
+            lock (_lock)
                 return _queue.Count;
         }
     }
@@ -269,12 +269,12 @@ internal sealed class Frontend : IListenerOwner
             Interlocked.Increment(ref counters.ServerAborts);
         if (termination == TerminationState.ServerAborted)
             Interlocked.Increment(ref counters.ResponseErrors);
-        if (session.Target is null || session.ConnectedAt < session.ChosenAt)
+        if (session.Target is null || session.ConnectedAt < session.TargetChosenAt)
             return;
         var reactor = session.Reactor;
-        counters.Queue.Add(reactor.Elapsed(session.AcceptedAt, session.ChosenAt));
-        counters.Connect.Add(reactor.Elapsed(session.ChosenAt, session.ConnectedAt));
-        counters.Total.Add(reactor.Elapsed(session.AcceptedAt, reactor.Now));
+        counters.QueueTime.Add(reactor.Elapsed(session.AcceptedAt, session.TargetChosenAt));
+        counters.ConnectTime.Add(reactor.Elapsed(session.TargetChosenAt, session.ConnectedAt));
+        counters.TotalTime.Add(reactor.Elapsed(session.AcceptedAt, reactor.Now));
     }
 
     /// <summary>
@@ -282,14 +282,14 @@ internal sealed class Frontend : IListenerOwner
     /// better than a failed connection to a server.
     /// </summary>
     private static int GetMaxSessions(FrontendConfig config) =>
-        config.MaxConn > 0 ? config.MaxConn : FileLimit.GetMaxPairs();
+        config.MaxConn > 0 ? config.MaxConn : FileLimit.GetMaxDescriptorPairs();
 
     private static SocketSettings GetSocketSettings(FrontendConfig config) => new() { KeepAlive = config.TcpKeepAlive };
 
     private void WakeNext()
     {
         TcpProxySession next;
-        lock (_gate)
+        lock (_lock)
         {
             if (_queue.First is not { } first || _activeCount >= _maxSessions)
                 return;

@@ -6,12 +6,12 @@ namespace Dcp.Server.Frontends;
 internal sealed class FrontendCounters(TimeProvider clock)
 {
     /// <summary>Accepted connections.</summary>
-    internal long Total;
+    internal long TotalConnections;
 
     /// <summary>Connections that became sessions. The others sent no PROXY header although one was required.</summary>
     internal long SessionsStarted;
 
-    /// <summary>Current sessions, and the largest number of them.</summary>
+    /// <summary>Current sessions.</summary>
     internal long OpenSessions;
     internal long PeakSessions;
 

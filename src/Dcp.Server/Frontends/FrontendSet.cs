@@ -8,13 +8,13 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Server.Frontends;
 
 /// <summary>
-/// All frontends of the process. A reload keeps those that are still configured, with their sessions. Any thread;
-/// changed by one at a time.
+/// All frontends of the process. A reload keeps those that are still configured, with their sessions. Any thread may
+/// read; only one at a time may reconfigure.
 /// </summary>
 internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver resolver, PoolerLog log)
 {
     /// <summary>The user name of a check, if none is configured.</summary>
-    private const string CheckUser = "dcp";
+    private const string DefaultCheckUser = "dcp";
 
     private volatile Frontend[] _all = [];
 
@@ -36,12 +36,12 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
         IReadOnlyList<FrontendConfig> configs
     )
     {
-        var before = _all.ToDictionary(frontend => frontend.Name, StringComparer.Ordinal);
+        var existingByName = _all.ToDictionary(frontend => frontend.Name, StringComparer.Ordinal);
         List<Frontend> all = [];
         List<Frontend> added = [];
         foreach (var config in configs)
         {
-            if (before.GetValueOrDefault(config.Name) is { } existing)
+            if (existingByName.GetValueOrDefault(config.Name) is { } existing)
             {
                 existing.Configure(config);
                 all.Add(existing);
@@ -95,7 +95,7 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
 
     private static CheckAccess GetCheckAccess(TargetEntry entry)
     {
-        var user = entry.Check.User ?? CheckUser;
+        var user = entry.Check.User ?? DefaultCheckUser;
         var credentials = entry.Check.Password is { } password
             ? ServerCredentials.FromPassword(user, password.Text)
             : ServerCredentials.None(user);

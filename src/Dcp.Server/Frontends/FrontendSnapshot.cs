@@ -13,14 +13,14 @@ internal sealed record FrontendSnapshot(
     IReadOnlyList<EndPoint> ListenAddresses,
     int MaxSessions,
     int Sessions,
-    long Peak,
+    long PeakSessions,
     int Waiting,
     int WaitingPeak,
     FrontendCounters Counters,
-    IReadOnlyList<TargetState> Members
+    IReadOnlyList<TargetState> Targets
 )
 {
-    internal long Total => Volatile.Read(ref Counters.Total);
+    internal long TotalConnections => Volatile.Read(ref Counters.TotalConnections);
 
     internal long BytesReceived => Volatile.Read(ref Counters.BytesReceived);
 

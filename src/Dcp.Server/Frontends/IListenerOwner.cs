@@ -13,7 +13,7 @@ internal interface IListenerOwner
 
     ListenSettings ListenOptions { get; }
 
-    /// <summary>The open listeners. Changed by one at a time.</summary>
+    /// <summary>The open listeners. Only one caller at a time may change the list.</summary>
     List<Listener> Listeners { get; }
 
     /// <summary>Accepts a new client. On its reactor.</summary>

@@ -17,9 +17,10 @@ internal static class TcpLogLine
     internal static void Write(PoolerLog log, TcpProxySession session, Frontend frontend)
     {
         var reactor = session.Reactor;
-        var queueTime = session.ChosenAt < 0 ? -1 : ElapsedMilliseconds(reactor, session.AcceptedAt, session.ChosenAt);
+        var queueTime =
+            session.TargetChosenAt < 0 ? -1 : ElapsedMilliseconds(reactor, session.AcceptedAt, session.TargetChosenAt);
         var connectTime =
-            session.ConnectedAt < 0 ? -1 : ElapsedMilliseconds(reactor, session.ChosenAt, session.ConnectedAt);
+            session.ConnectedAt < 0 ? -1 : ElapsedMilliseconds(reactor, session.TargetChosenAt, session.ConnectedAt);
         var total = ElapsedMilliseconds(reactor, session.AcceptedAt, reactor.Now);
         log.ProxySessionEnded(
             FormatClient(session.Source),

@@ -25,7 +25,7 @@ internal sealed partial class TcpProxySession
 
     private List<TargetState>? _triedTargets;
     private TerminationState? _pendingTermination;
-    private TerminationState _timeoutState;
+    private TerminationState _terminationOnTimeout;
     private long _deadline;
     private int _forwardedBytes;
 
@@ -33,7 +33,7 @@ internal sealed partial class TcpProxySession
     internal TargetState? LastTarget => Target ?? _triedTargets?[^1];
 
     /// <summary>The address that the client connected to, according to its PROXY header.</summary>
-    private EndPoint? _destination;
+    private EndPoint? _proxiedDestination;
 
     /// <summary>The session's turn in the queue has come. On its reactor.</summary>
     internal bool IsWoken { get; set; }
@@ -108,7 +108,7 @@ internal sealed partial class TcpProxySession
                 _client.Consume(length);
                 _deadline = 0;
                 Source = addresses.Source ?? Source;
-                _destination = addresses.Destination;
+                _proxiedDestination = addresses.Destination;
                 return true;
             }
 
@@ -135,14 +135,14 @@ internal sealed partial class TcpProxySession
 
             var result = _frontend.TryAcquire(
                 this,
-                new BalanceRequest(_frontend.HashSource(Source), Tried: _triedTargets),
+                new BalanceRequest(_frontend.HashSource(Source), TriedTargets: _triedTargets),
                 out var target
             );
             if (result == AcquireResult.Acquired)
             {
                 _deadline = 0;
                 Target = target;
-                ChosenAt = Reactor.Now;
+                TargetChosenAt = Reactor.Now;
                 return target;
             }
 
@@ -164,7 +164,7 @@ internal sealed partial class TcpProxySession
     {
         if (target.EndPoint is not { } endPoint)
             return SocketError.HostNotFound;
-        var result = await Reactor.ConnectAsync(endPoint, _frontend.Sockets, _config.ConnectTimeout);
+        var result = await Reactor.ConnectAsync(endPoint, _frontend.ServerSocketSettings, _config.ConnectTimeout);
         if (result.Connection is not { } server)
             return result.Error;
         _server = server;
@@ -173,7 +173,7 @@ internal sealed partial class TcpProxySession
         _frontend.Targets.OnConnected(target);
         _forwardedBytes = 0;
         if (target.Entry.SendProxy is not ProxyProtocol.None and var version)
-            server.Write(ProxyHeader.Write(version, Source, _destination ?? _client.LocalEndPoint));
+            server.Write(ProxyHeader.Write(version, Source, _proxiedDestination ?? _client.LocalEndPoint));
         server.Flush();
         return null;
     }
@@ -294,7 +294,7 @@ internal sealed partial class TcpProxySession
 
     private void SetDeadline(TimeSpan timeout, TerminationState termination)
     {
-        _timeoutState = termination;
+        _terminationOnTimeout = termination;
         _deadline = timeout > TimeSpan.Zero ? Reactor.Now + Reactor.ToTicks(timeout) : 0;
     }
 }

@@ -47,7 +47,7 @@ internal sealed partial class TcpProxySession : IConnectionOwner
     /// <summary>The target of the current connection or connection attempt.</summary>
     internal TargetState? Target { get; private set; }
 
-    /// <summary>Bytes from the client, and from the server.</summary>
+    /// <summary>Bytes received from the client.</summary>
     internal long BytesReceived { get; private set; }
 
     internal long BytesSent { get; private set; }
@@ -55,11 +55,11 @@ internal sealed partial class TcpProxySession : IConnectionOwner
     internal DateTimeOffset AcceptedUtc { get; }
 
     /// <summary>
-    /// Timestamps: of the accept, the turn in the queue, the connection (-1 for never), and the last data.
+    /// The timestamp of the accept. Those of later steps are -1 until the step happens.
     /// </summary>
     internal long AcceptedAt { get; }
 
-    internal long ChosenAt { get; private set; } = -1;
+    internal long TargetChosenAt { get; private set; } = -1;
 
     internal long ConnectedAt { get; private set; } = -1;
 
@@ -139,7 +139,7 @@ internal sealed partial class TcpProxySession : IConnectionOwner
         }
         else if (_deadline != 0 && now >= _deadline)
         {
-            Terminate(_timeoutState);
+            Terminate(_terminationOnTimeout);
         }
     }
 
@@ -223,7 +223,7 @@ internal sealed partial class TcpProxySession : IConnectionOwner
         Finish(TerminationState.InternalError);
     }
 
-    /// <summary>Ends the session. No other code does.</summary>
+    /// <summary>Ends the session. Every termination goes through here.</summary>
     private void Finish(TerminationState termination)
     {
         if (_isFinished)

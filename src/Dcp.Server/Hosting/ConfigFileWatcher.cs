@@ -12,7 +12,7 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
     private string? _loadedState;
     private string? _lastState;
     private long _checkedAt;
-    private Task _check = Task.CompletedTask;
+    private Task _checkTask = Task.CompletedTask;
 
     /// <summary>Notes the state of the files at the start, so that no later change counts as already loaded.</summary>
     internal void Initialize()
@@ -25,10 +25,10 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
     internal void OnHeartbeat(Reactor reactor)
     {
         var period = pooler.Host.Settings.FileCheckPeriod;
-        if (period == TimeSpan.Zero || !_check.IsCompleted || reactor.Elapsed(_checkedAt, reactor.Now) < period)
+        if (period == TimeSpan.Zero || !_checkTask.IsCompleted || reactor.Elapsed(_checkedAt, reactor.Now) < period)
             return;
         _checkedAt = reactor.Now;
-        _check = Task.Run(Check);
+        _checkTask = Task.Run(Check);
     }
 
     /// <summary>
@@ -37,10 +37,10 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
     /// </summary>
     private void Check()
     {
-        var before = _lastState;
+        var previousState = _lastState;
         _lastState = string.Join('\n', ConfigFiles.All(pooler.Host.Registry.Config).Select(Describe));
         _loadedState ??= _lastState;
-        if (_lastState == _loadedState || _lastState != before)
+        if (_lastState == _loadedState || _lastState != previousState)
             return;
         _loadedState = _lastState;
         pooler.Log.Note("configuration files have changed, re-reading config");
@@ -56,8 +56,8 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
         {
             FileInfo file = new(path);
             var target = file.ResolveLinkTarget(returnFinalTarget: true) ?? file;
-            return target is FileInfo { Exists: true } there
-                ? $"{path} {there.LastWriteTimeUtc.Ticks} {there.Length}"
+            return target is FileInfo { Exists: true } existing
+                ? $"{path} {existing.LastWriteTimeUtc.Ticks} {existing.Length}"
                 : $"{path} {target.LastWriteTimeUtc.Ticks}";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -7,21 +7,21 @@ namespace Dcp.Server.Hosting;
 
 /// <summary>
 /// <c>-d</c>: runs dcp in the background. A .NET process has threads and cannot fork, so the program is started again.
-/// The first process shows the second one's output, waits until it is ready, and ends. The second process has left the
+/// The parent shows the child's output, waits until the child is ready, and exits. The child detaches from the
 /// terminal.
 /// </summary>
 internal static partial class Daemon
 {
-    /// <summary>Tells the second process its role.</summary>
-    internal const string Variable = "DCP_DAEMON";
+    /// <summary>Tells the child process that it is the daemon.</summary>
+    internal const string DaemonVariable = "DCP_DAEMON";
 
     private const string ReadyMessage = "up";
     private const int ReadWrite = 2;
 
-    internal static bool IsDaemon => Environment.GetEnvironmentVariable(Variable) == "1";
+    internal static bool IsDaemon => Environment.GetEnvironmentVariable(DaemonVariable) == "1";
 
     /// <summary>Starts the program in the background. Returns its exit code, or 0 once it is ready.</summary>
-    /// <param name="command">The command line for the second process.</param>
+    /// <param name="command">The child's command line.</param>
     internal static async Task<int> StartAsync(IReadOnlyList<string> command)
     {
         ProcessStartInfo info = new(command[0], command.Skip(1))
@@ -30,7 +30,7 @@ internal static partial class Daemon
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        info.Environment[Variable] = "1";
+        info.Environment[DaemonVariable] = "1";
         using var process = Process.Start(info) ?? throw new IOException($"could not start '{command[0]}'");
         process.StandardInput.Close();
         process.ErrorDataReceived += (_, line) =>
@@ -49,26 +49,30 @@ internal static partial class Daemon
         return process.ExitCode;
     }
 
-    /// <summary>Leaves the terminal. The second process calls this first.</summary>
+    /// <summary>Leaves the terminal. The child calls this first.</summary>
     internal static void Detach() => _ = NewSession();
 
-    /// <summary>Reports that the second process is ready. The first one then ends, so later output is lost.</summary>
+    /// <summary>Reports that the child is ready. The parent then exits, so later output is lost.</summary>
     internal static void ReportReady(LineLoggerProvider log)
     {
         // The caller may read the log file as soon as the command has ended.
         log.Flush();
         // The report comes last, so that none of the caller's pipes is still in use then.
-        using FileStream first = new(new SafeFileHandle(Copy(1), ownsHandle: true), FileAccess.Write, bufferSize: 0);
+        using FileStream parentPipe = new(
+            new SafeFileHandle(Dup(1), ownsHandle: true),
+            FileAccess.Write,
+            bufferSize: 0
+        );
         var devNull = Open("/dev/null", ReadWrite);
-        for (var standard = 0; standard <= 2; standard++)
-            _ = Duplicate(devNull, standard);
+        for (var descriptor = 0; descriptor <= 2; descriptor++)
+            _ = Dup2(devNull, descriptor);
         try
         {
-            first.Write(Encoding.ASCII.GetBytes($"{ReadyMessage}\n"));
+            parentPipe.Write(Encoding.ASCII.GetBytes($"{ReadyMessage}\n"));
         }
         catch (IOException)
         {
-            // The first process was ended meanwhile, which is no reason to end this one.
+            // The parent was killed meanwhile, which is no reason to exit.
         }
     }
 
@@ -82,9 +86,9 @@ internal static partial class Daemon
 
     [LibraryImport("libc", EntryPoint = "dup")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Copy(int descriptor);
+    private static partial int Dup(int descriptor);
 
     [LibraryImport("libc", EntryPoint = "dup2")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Duplicate(int from, int to);
+    private static partial int Dup2(int from, int to);
 }

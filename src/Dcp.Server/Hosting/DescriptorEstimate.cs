@@ -17,13 +17,13 @@ internal static class DescriptorEstimate
     private static long Estimate(DcpConfig config)
     {
         long sum = Overhead + config.Pooler.MaxClientConn;
-        var users = Math.Max(1, config.Secrets.Names.Count());
+        var userCount = Math.Max(1, config.Secrets.Names.Count());
         foreach (var database in config.Databases.Values)
         {
             var settings = config.GetSettings(database);
             var size = (long)settings.PoolSize + settings.ReserveServers;
-            var all = database.User is null ? size * users : size;
-            sum += settings.MaxDbConnections > 0 ? Math.Min(all, settings.MaxDbConnections) : all;
+            var serverCount = database.User is null ? size * userCount : size;
+            sum += settings.MaxDbConnections > 0 ? Math.Min(serverCount, settings.MaxDbConnections) : serverCount;
         }
 
         // A frontend's client needs a second connection to its server.

@@ -10,10 +10,10 @@ namespace Dcp.Server.Hosting;
 internal static unsafe partial class IgnoredSignals
 {
     /// <summary>The Linux numbers of HUP, INT, QUIT, USR1, USR2 and TERM.</summary>
-    private static ReadOnlySpan<int> Numbers => [1, 2, 3, 10, 12, 15];
+    private static ReadOnlySpan<int> SignalNumbers => [1, 2, 3, 10, 12, 15];
 
-    private const nint Default = 0;
-    private const nint Ignore = 1;
+    private const nint DefaultHandler = 0;
+    private const nint IgnoreHandler = 1;
 
     /// <summary>Larger than <c>struct sigaction</c> in any C library. It begins with the handler.</summary>
     private const int BufferLength = 32;
@@ -25,18 +25,18 @@ internal static unsafe partial class IgnoredSignals
     internal static void Restore()
     {
         var action = stackalloc nint[BufferLength];
-        foreach (var number in Numbers)
+        foreach (var number in SignalNumbers)
         {
-            if (Action(number, null, action) == 0 && *action == Ignore)
-                _ = Handle(number, Default);
+            if (SigAction(number, null, action) == 0 && *action == IgnoreHandler)
+                _ = SetHandler(number, DefaultHandler);
         }
     }
 
     [LibraryImport("libc", EntryPoint = "sigaction")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Action(int signal, nint* now, nint* before);
+    private static partial int SigAction(int signal, nint* newAction, nint* oldAction);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint Handle(int signal, nint handler);
+    private static partial nint SetHandler(int signal, nint handler);
 }

@@ -11,8 +11,8 @@ internal sealed class MemoryTrimmer
     private const long QuietBytes = 256 << 10;
 
     /// <summary>
-    /// A burst is over when this many calls in a row find less than this part of its highest rate. Steady logins at a
-    /// low rate would only fetch the memory back.
+    /// A burst is over when QuietCalls calls in a row find less than its peak rate divided by QuietDivisor. Steady
+    /// logins at a low rate would only fetch the memory back.
     /// </summary>
     private const int QuietCalls = 3,
         QuietDivisor = 8;

@@ -22,9 +22,9 @@ internal sealed class PeerService(SessionHost host, Transport transport)
     private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_warningInterval = TimeSpan.FromMinutes(1);
 
-    private readonly List<IPEndPoint> _unopened = [];
-    private string _logged = "";
-    private long _quietUntil = long.MinValue;
+    private readonly List<IPEndPoint> _unopenedEndPoints = [];
+    private string _loggedPeers = "";
+    private long _nextWarningAt = long.MinValue;
     private int _callCount;
 
     /// <summary>Looks up a name; null for the operating system's own lookup.</summary>
@@ -37,15 +37,15 @@ internal sealed class PeerService(SessionHost host, Transport transport)
             return;
         IPAddress[] addresses = [.. localEndPoints.OfType<IPEndPoint>().Select(endPoint => endPoint.Address)];
         var hasWildcard = addresses.Contains(IPAddress.Any) || addresses.Contains(IPAddress.IPv6Any);
-        var first = transport.Reactors[0];
-        PeerGroup group = new(host, new Resolver(first.Clock, () => s_minInterval, Lookup, host.Log), address =>
+        var firstReactor = transport.Reactors[0];
+        PeerGroup group = new(host, new Resolver(firstReactor.Clock, () => s_minInterval, Lookup, host.Log), address =>
             addresses.Contains(address) || (hasWildcard && LocalNetworks.Shared.Contains(address, wholeNetworks: false))
         );
         host.PeerGroup = group;
         host.CancelOnOtherNodes = group.CancelAsync;
-        _unopened.AddRange(addresses.Select(address => new IPEndPoint(address, host.Settings.PeerPort)));
-        _unopened.RemoveAll(TryListen);
-        first.Post(Poll);
+        _unopenedEndPoints.AddRange(addresses.Select(address => new IPEndPoint(address, host.Settings.PeerPort)));
+        _unopenedEndPoints.RemoveAll(TryListen);
+        firstReactor.Post(Poll);
 
         void Poll() => _ = host.Log.WatchAsync(PollAsync(), "peers");
 
@@ -54,12 +54,12 @@ internal sealed class PeerService(SessionHost host, Transport transport)
             try
             {
                 await group.RefreshAsync();
-                _unopened.RemoveAll(TryListen);
+                _unopenedEndPoints.RemoveAll(TryListen);
                 Apply(group.OtherPeers);
             }
             finally
             {
-                first.Schedule(s_interval, Poll);
+                firstReactor.Schedule(s_interval, Poll);
             }
         }
     }
@@ -67,9 +67,9 @@ internal sealed class PeerService(SessionHost host, Transport transport)
     private void Apply(IReadOnlyList<IPEndPoint> others)
     {
         var text = string.Join(", ", others.Select(peer => $"{peer.Address}").Order(StringComparer.Ordinal));
-        if (text != _logged)
+        if (text != _loggedPeers)
             host.Log.Note($"peers of {host.Settings.PeerDnsName}: {(text.Length > 0 ? text : "none")}");
-        _logged = text;
+        _loggedPeers = text;
 
         // This process counts even while DNS does not list it.
         host.Registry.HostLimits.DivideAmongPeers(others.Count + 1);
@@ -80,7 +80,8 @@ internal sealed class PeerService(SessionHost host, Transport transport)
         var name = InheritedSockets.GetKey(endPoint);
         try
         {
-            // Shared with a process that takes over. Until that has all clients, each passes requests to the other.
+            // The port is shared with a process that takes over. Until that process has all clients, each passes
+            // requests to the other.
             transport.Listen(endPoint, ListenSettings.Default with { ReusePort = true }, Accept);
             _ = host.Log.Problems.Resolve(ProblemKind.Listen, name);
             return true;
@@ -112,9 +113,9 @@ internal sealed class PeerService(SessionHost host, Transport transport)
             )
                 return;
             var reactor = connection.Reactor;
-            if (reactor.Now < Volatile.Read(ref _quietUntil))
+            if (reactor.Now < Volatile.Read(ref _nextWarningAt))
                 return;
-            Volatile.Write(ref _quietUntil, reactor.Now + reactor.ToTicks(s_warningInterval));
+            Volatile.Write(ref _nextWarningAt, reactor.Now + reactor.ToTicks(s_warningInterval));
             host.Log.Warn(
                 $"rejected a request from {from} on peer_port: check that all peers have the same peer_key_file"
             );

@@ -12,11 +12,11 @@ internal sealed partial class Pooler
     private static readonly TimeSpan s_disconnectTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_disconnectPollInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _shutdownCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ShutdownMode? _shutdownMode;
 
     /// <summary>Completes at the end of a shutdown.</summary>
-    internal Task Ended => _ended.Task;
+    internal Task Ended => _shutdownCompletion.Task;
 
     /// <summary>Begins a shutdown. A second or immediate request ends the process at once.</summary>
     public void Shutdown(ShutdownMode mode)
@@ -32,15 +32,15 @@ internal sealed partial class Pooler
         Log.Note($"shutting down: {ShutdownText.Format(mode, Host.ClientCount + Frontends.ClientCount, inUse)}");
         Host.Resume();
         ServiceManager.NotifyStopping();
-        var notice = mode == ShutdownMode.Immediate ? TimeSpan.Zero : Host.Settings.ShutdownNotice;
+        var noticePeriod = mode == ShutdownMode.Immediate ? TimeSpan.Zero : Host.Settings.ShutdownNotice;
         // Set now and not when the listeners are closed, because the caller may check at once whether the end has
         // begun.
-        Host.IsShuttingDown = notice == TimeSpan.Zero;
-        var first = _transport.Reactors[0];
+        Host.IsShuttingDown = noticePeriod == TimeSpan.Zero;
+        var firstReactor = _transport.Reactors[0];
         if (Host.IsShuttingDown)
-            first.Post(() => _ = EndAsync(mode));
+            firstReactor.Post(() => _ = EndAsync(mode));
         else
-            first.Post(() => first.Schedule(notice, () => EndAfterNotice(mode)));
+            firstReactor.Post(() => firstReactor.Schedule(noticePeriod, () => EndAfterNotice(mode)));
     }
 
     /// <summary>Begins the end after the notice, unless a second request has already done so.</summary>
@@ -68,8 +68,8 @@ internal sealed partial class Pooler
             Frontends.TerminateAll();
         }
 
-        var first = _transport.Reactors[0];
-        first.Post(() => Drain(mode, first.Clock.GetTimestamp()));
+        var firstReactor = _transport.Reactors[0];
+        firstReactor.Post(() => Drain(mode, firstReactor.Clock.GetTimestamp()));
     }
 
     /// <summary>
@@ -78,11 +78,14 @@ internal sealed partial class Pooler
     /// </summary>
     private void Drain(ShutdownMode mode, long startedAt)
     {
-        var first = _transport.Reactors[0];
-        if (mode != ShutdownMode.Immediate && ShutdownWait.Poll(Host, mode, first.Elapsed(startedAt, first.Now)))
+        var firstReactor = _transport.Reactors[0];
+        if (
+            mode != ShutdownMode.Immediate
+            && ShutdownWait.Poll(Host, mode, firstReactor.Elapsed(startedAt, firstReactor.Now))
+        )
         {
             mode = ShutdownMode.Immediate;
-            startedAt = first.Now;
+            startedAt = firstReactor.Now;
             Host.Stop(StopRequest.ServerShutdown, _ => true);
             Frontends.TerminateAll();
         }
@@ -91,11 +94,11 @@ internal sealed partial class Pooler
         if (
             Host.ClientCount + (mode == ShutdownMode.WaitForClients ? Frontends.ClientCount : 0)
                 <= (immediate ? 0 : _console.ClientCount)
-            || (immediate && first.Elapsed(startedAt, first.Now) >= s_disconnectTimeout)
+            || (immediate && firstReactor.Elapsed(startedAt, firstReactor.Now) >= s_disconnectTimeout)
         )
-            _ended.TrySetResult();
-        else if (!_ended.Task.IsCompleted)
-            first.Schedule(immediate ? s_disconnectPollInterval : s_drainInterval, () => Drain(mode, startedAt));
+            _shutdownCompletion.TrySetResult();
+        else if (!_shutdownCompletion.Task.IsCompleted)
+            firstReactor.Schedule(immediate ? s_disconnectPollInterval : s_drainInterval, () => Drain(mode, startedAt));
     }
 
     private async Task UnbindAsync(Func<Listener, bool>? filter = null)

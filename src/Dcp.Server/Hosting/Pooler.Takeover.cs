@@ -26,24 +26,24 @@ internal sealed partial class Pooler
     public bool TryBeginHandover() => Interlocked.Exchange(ref _isHandingOver, true) is false;
 
     /// <inheritdoc/>
-    public void HandOver(int channel)
+    public void HandOver(int channelDescriptor)
     {
-        if (channel >= 0)
-            _ = Log.WatchAsync(HandOverAsync(channel), "takeover");
+        if (channelDescriptor >= 0)
+            _ = Log.WatchAsync(HandOverAsync(channelDescriptor), "takeover");
         else
             _isHandingOver = false;
     }
 
-    private async Task HandOverAsync(int channel)
+    private async Task HandOverAsync(int channelDescriptor)
     {
         // The new process needs these addresses to start completely.
         await Web.StopAsync();
         _otlp.Configure(null);
         TakeoverSender sender = new(
             Host,
-            channel,
-            onBegin: left =>
-                _transport.Reactors[0].Post(() => _ = Log.WatchAsync(StopAcceptingAsync(left), "takeover")),
+            channelDescriptor,
+            onBegin: onStopped =>
+                _transport.Reactors[0].Post(() => _ = Log.WatchAsync(StopAcceptingAsync(onStopped), "takeover")),
             onAborted: () => _transport.Reactors[0].Post(() => _ = Log.WatchAsync(AbortHandoverAsync(), "takeover"))
         );
         _takeoverSender = sender;
@@ -82,7 +82,7 @@ internal sealed partial class Pooler
     /// <summary>
     /// Lets another process accept all new clients. This one ends when its last client has disconnected or moved.
     /// </summary>
-    private async Task StopAcceptingAsync(Action left)
+    private async Task StopAcceptingAsync(Action onStopped)
     {
         lock (_lock)
             _shutdownMode = ShutdownMode.WaitForClients;
@@ -91,8 +91,8 @@ internal sealed partial class Pooler
 
         // The last accepted clients have reached their reactors by then, and are counted.
         await Host.CollectAsync(_ => true);
-        left();
-        var first = _transport.Reactors[0];
-        first.Post(() => Drain(ShutdownMode.WaitForClients, first.Clock.GetTimestamp()));
+        onStopped();
+        var firstReactor = _transport.Reactors[0];
+        firstReactor.Post(() => Drain(ShutdownMode.WaitForClients, firstReactor.Clock.GetTimestamp()));
     }
 }

@@ -30,7 +30,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private readonly ClientListeners _listeners;
     private readonly Lock _lock = new();
 
-    /// <summary>Null if the process has memory of others too.</summary>
+    /// <summary>Null if the pooler shares its process with other code, as in tests.</summary>
     private MemoryTrimmer? _memoryTrimmer;
     private readonly ConfigFileWatcher _fileWatcher;
     private readonly AdminConsole _console;
@@ -61,7 +61,9 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                         TransportChoice.Sockets => TransportKind.Sockets,
                         _ => TransportKind.Auto,
                     },
-                    Reactors = config.Pooler.Reactors is > 0 and var desired ? desired : DefaultReactors,
+                    ReactorCount = config.Pooler.ReactorCount is > 0 and var reactorCount
+                        ? reactorCount
+                        : DefaultReactorCount,
                     Log = text => logger.LogInformation("{Text}", text),
                 }
             ),
@@ -71,7 +73,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             findFencedNodes
         )
         {
-            Manager = manager,
+            ClusterManager = manager,
             _source = source,
             _memoryTrimmer = new MemoryTrimmer(),
         };
@@ -80,7 +82,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// The usual number of reactors. On a small machine the database needs the cores. A single reactor also uses the
     /// least CPU per transaction, because it combines more work in each system call.
     /// </summary>
-    private static int DefaultReactors => Math.Max(1, Environment.ProcessorCount / 4);
+    private static int DefaultReactorCount => Math.Max(1, Environment.ProcessorCount / 4);
 
     /// <param name="file">The file that RELOAD reads again; null if there is none.</param>
     /// <param name="hasCluster">Take part in the cluster that the file describes, if there is one.</param>
@@ -96,7 +98,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         _transport = transport;
         _source = file is null ? null : new ConfigSource(file);
-        DatabaseRegistry registry = new(config) { OnRegistered = name => Log!.AutoDatabase(name) };
+        DatabaseRegistry registry = new(config) { OnRegistered = name => Log!.AutoDatabaseAdded(name) };
         Log = new PoolerLog(logger, () =>
             new LogSwitches(
                 registry.Settings.LogConnections,
@@ -117,10 +119,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         _extraListeners = new ExtraListeners(transport, Frontends, Host);
         Peers = new PeerService(Host, transport);
         Web = new WebServerManager(this, transport.Reactors[0].Clock);
-        ListenerRepair care = new(_listeners, _extraListeners, Web.RepairAsync, Log);
+        ListenerRepair listenerRepair = new(_listeners, _extraListeners, Web.RepairAsync, Log);
         if (hasCluster && config.ClusterSize > 0)
             _cluster = new ClusterService(this, findFencedNodes);
-        DropDatabaseWatcher desired = new(pools);
+        DropDatabaseWatcher dropWatcher = new(pools);
         Diagnostics = new PoolDiagnostics(Host);
         _heartbeats =
         [
@@ -128,10 +130,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             ("pools", pools.OnHeartbeat),
             ("pinned clients", new PinnedOverflow(Host).OnHeartbeat),
             ("diagnoses", Diagnostics.OnHeartbeat),
-            ("databases to be dropped", desired.OnHeartbeat),
+            ("databases to be dropped", dropWatcher.OnHeartbeat),
             ("frontends", Frontends.OnHeartbeat),
             ("memory", TrimMemory),
-            ("addresses and open files", () => care.OnHeartbeat(transport.Reactors[0])),
+            ("addresses and open files", () => listenerRepair.OnHeartbeat(transport.Reactors[0])),
             ("changed files", () => _fileWatcher.OnHeartbeat(transport.Reactors[0])),
         ];
     }
@@ -203,8 +205,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         _fileWatcher.Initialize();
         LoadedFiles = LoadedFiles.Read(Host.Registry.Config);
         Peers.Start(EndPoints);
-        var first = _transport.Reactors[0];
-        first.Post(OnHeartbeat);
+        var firstReactor = _transport.Reactors[0];
+        firstReactor.Post(OnHeartbeat);
         Host.Pools.ConfigureTargets();
         OpenForcedPools();
         _cluster?.Start();
@@ -309,7 +311,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     public IClusterControl? Cluster => _cluster;
 
-    public IClusterManager? Manager { get; init; }
+    public IClusterManager? ClusterManager { get; init; }
 
     public async ValueTask DisposeAsync()
     {
@@ -324,7 +326,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         _takeoverSender?.Dispose();
     }
 
-    internal static ListenSettings ListenOptions(PoolerSettings settings) =>
+    internal static ListenSettings GetListenOptions(PoolerSettings settings) =>
         new()
         {
             Backlog = settings.ListenBacklog,
@@ -362,14 +364,14 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private List<string> LoadTls(PoolerSettings settings)
     {
         List<string> problems = [];
-        var clients = ClientTls.Load(settings, problems);
-        var servers = ServerTls.Load(settings, problems);
-        if (clients is null || servers is null)
+        var clientTls = ClientTls.Load(settings, problems);
+        var serverTls = ServerTls.Load(settings, problems);
+        if (clientTls is null || serverTls is null)
             return [.. problems.Select(text => $"TLS setup failed: {text}")];
-        Host.Tls = clients;
-        var changed = Host.Registry.ServerTls.SettingsKey != servers.SettingsKey;
-        Host.Registry.ServerTls = servers;
-        if (!changed && servers.UserCertificates is null)
+        Host.Tls = clientTls;
+        var changed = Host.Registry.ServerTls.SettingsKey != serverTls.SettingsKey;
+        Host.Registry.ServerTls = serverTls;
+        if (!changed && serverTls.UserCertificates is null)
             return [];
         foreach (var pool in Host.Pools.All)
         {

@@ -8,11 +8,11 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal static class ProgramName
 {
-    private const string CommandLine = "/proc/self/cmdline";
+    private const string CommandLinePath = "/proc/self/cmdline";
 
     /// <summary>The first word of the command line; empty if the system does not reveal it.</summary>
-    private static readonly string s_argv0 = File.Exists(CommandLine)
-        ? File.ReadAllText(CommandLine).Split('\0')[0]
+    private static readonly string s_argv0 = File.Exists(CommandLinePath)
+        ? File.ReadAllText(CommandLinePath).Split('\0')[0]
         : "";
 
     internal static bool IsPgBouncer { get; } = Is(Sections.Pooler);
@@ -35,9 +35,9 @@ internal static class ProgramName
                 .Split(':')
                 .Where(Path.IsPathRooted)
                 .Select(directory => Path.Combine(directory, argv0));
-        var real = ResolveLinks(program);
+        var realPath = ResolveLinks(program);
         return candidates.FirstOrDefault(candidate =>
-            real is not null && File.Exists(candidate) && ResolveLinks(candidate) == real
+            realPath is not null && File.Exists(candidate) && ResolveLinks(candidate) == realPath
         ) ?? program;
     }
 

@@ -3,10 +3,10 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Hosting;
 
-/// <summary>The part of the log's line about a shutdown that says how many dcp waits for.</summary>
+/// <summary>Describes what a shutdown is waiting for, for the log.</summary>
 internal static class ShutdownText
 {
-    /// <param name="servers">Those in use.</param>
+    /// <param name="servers">The number of servers in use.</param>
     internal static string Format(ShutdownMode mode, int clients, int servers) =>
         mode switch
         {

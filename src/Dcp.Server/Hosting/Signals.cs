@@ -7,7 +7,7 @@ namespace Dcp.Server.Hosting;
 /// <summary>
 /// Handles PgBouncer's signals: HUP reloads, TERM waits for clients, INT for servers, a second one and QUIT end at
 /// once, USR1 and USR2 pause and resume. Create this before clients can connect, so that no signal ends the process
-/// while it has clients. Signals before <see cref="Begin"/> are handled then.
+/// while it has clients. Earlier signals are deferred until <see cref="Begin"/>.
 /// </summary>
 internal sealed class Signals : IDisposable
 {

@@ -24,13 +24,13 @@ internal sealed partial class Supervisor(
     /// <summary>A process with a shorter life has crashed at its start.</summary>
     private static readonly TimeSpan s_minUptime = TimeSpan.FromSeconds(2);
     private const int MaxEarlyCrashes = 5;
-    private const int BadInput = 1;
-    private const int Continue = 18;
+    private const int BadInputExitCode = 1;
+    private const int SigCont = 18;
 
-    /// <summary>The interval of checks. A stopped process has to be found twice.</summary>
+    /// <summary>The interval of checks. A stopped process is resumed after two checks in a row.</summary>
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly PosixSignal[] s_forwarded =
+    private static readonly PosixSignal[] s_forwardedSignals =
     [
         PosixSignal.SIGTERM,
         PosixSignal.SIGINT,
@@ -66,7 +66,7 @@ internal sealed partial class Supervisor(
         {
             // This comes first, because once clients can connect, a signal is meant for dcp and not only for this
             // process.
-            signals.AddRange(s_forwarded.Select(Forward));
+            signals.AddRange(s_forwardedSignals.Select(Forward));
             foreach (var (endPoint, settings) in desired)
             {
                 try
@@ -104,7 +104,7 @@ internal sealed partial class Supervisor(
                 where socket.Descriptor is not null
                 select (socket.EndPoint, socket.Descriptor.GetValueOrDefault());
             var code = await RunOnceAsync(InheritedSockets.Serialize(inherited)).ConfigureAwait(false);
-            if (code is 0 or BadInput || _isStopping)
+            if (code is 0 or BadInputExitCode || _isStopping)
                 return code;
             earlyCrashes = clock.GetElapsedTime(startedAt) < s_minUptime ? earlyCrashes + 1 : 0;
             if (earlyCrashes >= MaxEarlyCrashes)
@@ -127,7 +127,7 @@ internal sealed partial class Supervisor(
     private async Task<int> RunOnceAsync(string inherited)
     {
         ProcessStartInfo info = new(command[0], command.Skip(1)) { RedirectStandardInput = true };
-        info.Environment[InheritedSockets.Variable] = inherited;
+        info.Environment[InheritedSockets.ListenVariable] = inherited;
         using var process = Process.Start(info) ?? throw new IOException($"could not start '{command[0]}'");
         lock (_lock)
         {
@@ -149,31 +149,31 @@ internal sealed partial class Supervisor(
     /// </summary>
     private async Task WatchAsync(Process process)
     {
-        var end = process.WaitForExitAsync();
-        for (var wasStopped = false; !end.IsCompleted; )
+        var exitTask = process.WaitForExitAsync();
+        for (var wasStopped = false; !exitTask.IsCompleted; )
         {
-            await Task.WhenAny(end, Task.Delay(s_pollInterval, clock)).ConfigureAwait(false);
-            var isStopped = !end.IsCompleted && IsStopped(process.Id);
+            await Task.WhenAny(exitTask, Task.Delay(s_pollInterval, clock)).ConfigureAwait(false);
+            var isStopped = !exitTask.IsCompleted && IsStopped(process.Id);
             if (isStopped && wasStopped)
             {
                 logger.LogWarning("supervisor: dcp was stopped by a signal, resuming it");
-                _ = Kill(process.Id, Continue);
+                _ = Kill(process.Id, SigCont);
             }
 
             wasStopped = isStopped;
         }
 
-        await end.ConfigureAwait(false);
+        await exitTask.ConfigureAwait(false);
     }
 
     /// <summary>
     /// The process was stopped by SIGSTOP or a terminal. A debugger uses another state (proc_pid_stat(5)).
     /// </summary>
-    private static bool IsStopped(int process)
+    private static bool IsStopped(int pid)
     {
         try
         {
-            var stat = File.ReadAllText($"/proc/{process}/stat");
+            var stat = File.ReadAllText($"/proc/{pid}/stat");
             return stat[stat.LastIndexOf(')')..].StartsWith(") T", StringComparison.Ordinal);
         }
         catch (IOException)
@@ -212,5 +212,5 @@ internal sealed partial class Supervisor(
 
     [LibraryImport("libc", EntryPoint = "kill")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Kill(int process, int signal);
+    private static partial int Kill(int pid, int signal);
 }

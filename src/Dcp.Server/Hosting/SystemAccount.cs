@@ -18,10 +18,10 @@ internal static partial class SystemAccount
     internal static void SwitchTo(string user)
     {
         // The platform has chosen the user of an unprivileged container, whatever a file for another image says.
-        if (EffectiveUser() != 0 && EnvironmentVariables.FromProcess().IsInContainer)
+        if (GetEffectiveUserId() != 0 && EnvironmentVariables.FromProcess().IsInContainer)
             return;
         var (userId, groupId) = Find(user);
-        if (EffectiveUser() == userId)
+        if (GetEffectiveUserId() == userId)
             return;
         if (SetGroups(user, groupId) != 0 || SetGroup(groupId) != 0 || SetUser(userId) != 0)
             throw new IOException(
@@ -30,7 +30,7 @@ internal static partial class SystemAccount
     }
 
     /// <exception cref="IOException">The user does not exist.</exception>
-    internal static (uint UserId, uint GetGroupId) Find(string user)
+    internal static (uint UserId, uint GroupId) Find(string user)
     {
         (uint, uint) ids = default;
         return SystemRecord.TryFind(
@@ -65,7 +65,7 @@ internal static partial class SystemAccount
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial uint EffectiveUser();
+    private static partial uint GetEffectiveUserId();
 
     [LibraryImport("libc", EntryPoint = "initgroups", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -14,7 +14,7 @@ namespace Dcp.Server.Notifications;
 /// </content>
 internal sealed partial class ListenHub
 {
-    private string? _database;
+    private string? _dbName;
     private long? _moveFailedAt;
 
     /// <summary>
@@ -26,7 +26,7 @@ internal sealed partial class ListenHub
         if (_subscribers.Count == 0 && _handovers.Count == 0)
             return false;
         var database = server.Pool.Database;
-        return database.Config.DbName == _database
+        return database.Config.DbName == _dbName
             && server.Pool.Set.GetTargets(database).Members.Any(targetState => _endPoint.Equals(targetState.EndPoint));
     }
 
@@ -53,21 +53,21 @@ internal sealed partial class ListenHub
             return null;
         var token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
         var (oldReachedMarker, nextReachedMarker) = (false, false);
-        List<byte[]> afterMarker = [];
+        List<byte[]> oldAfterMarker = [];
         old.OnNotification = body =>
         {
             if (oldReachedMarker)
-                afterMarker.Add(body.ToArray());
+                oldAfterMarker.Add(body.ToArray());
             else if (IsMarker(body, token))
                 oldReachedMarker = true;
             else
                 OnNotification(body);
         };
-        List<byte[]> first = [];
+        List<byte[]> newAfterMarker = [];
         next.OnNotification = body =>
         {
             if (nextReachedMarker)
-                first.Add(body.ToArray());
+                newAfterMarker.Add(body.ToArray());
             else
                 nextReachedMarker = IsMarker(body, token);
         };
@@ -79,7 +79,7 @@ internal sealed partial class ListenHub
         var isDone = error is null && nextReachedMarker && await ListenUntilAsync(old, () => oldReachedMarker);
         if (!isDone)
             old.Pool.Discard(next, error is null ? CloseReason.ListenMoveFailed : CloseReason.FromError(error));
-        foreach (var body in isDone ? first : afterMarker)
+        foreach (var body in isDone ? newAfterMarker : oldAfterMarker)
             OnNotification(body);
         _dispatcher.Send();
         if (isDone)

@@ -105,7 +105,7 @@ internal sealed partial class ListenHub
             _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
             if (server is null)
                 return;
-            _database = pool.Database.Config.DbName;
+            _dbName = pool.Database.Config.DbName;
             reason = await ListenAsync(server);
         }
         finally
@@ -125,12 +125,12 @@ internal sealed partial class ListenHub
         var reason = CloseReason.InternalError;
         try
         {
-            var outcome = await ListenAsync(
+            var endReason = await ListenAsync(
                 server,
                 activeChannels,
                 $"{SetupSql};LISTEN {Quote.Identifier(MarkerChannel)}"
             );
-            while (outcome is null)
+            while (endReason is null)
             {
                 if (await MoveAsync(server, activeChannels) is { } next)
                 {
@@ -138,10 +138,10 @@ internal sealed partial class ListenHub
                     server = next;
                 }
 
-                outcome = await ListenAsync(server, activeChannels, "");
+                endReason = await ListenAsync(server, activeChannels, "");
             }
 
-            reason = outcome;
+            reason = endReason;
         }
         finally
         {
@@ -173,10 +173,10 @@ internal sealed partial class ListenHub
             if (sql.Length > 0)
                 continue;
             AcknowledgeHandovers();
-            if (server.CloseReason is { } needed)
+            if (server.CloseReason is { } closeReason)
             {
                 if (!CanMove(server))
-                    return needed;
+                    return closeReason;
                 if (ShouldMove(server))
                     return null;
             }
@@ -198,7 +198,7 @@ internal sealed partial class ListenHub
             return "";
         activeChannels.Clear();
         activeChannels.UnionWith(required.Names);
-        // Not UNLISTEN *, because that would also end the marks.
+        // Not UNLISTEN *, because that would also drop the marker channel.
         return current.GetDiffSql(required);
     }
 

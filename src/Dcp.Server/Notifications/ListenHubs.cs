@@ -12,7 +12,7 @@ internal sealed class ListenHubs(IReadOnlyList<Reactor> reactors)
     /// <summary>Weak, so that the hubs of a removed database are collected with it.</summary>
     private readonly ConditionalWeakTable<
         Database,
-        ConcurrentDictionary<(EndPoint GetOrCreate, string Encoding), ListenHub>
+        ConcurrentDictionary<(EndPoint EndPoint, string Encoding), ListenHub>
     > _hubs = [];
 
     /// <summary>
@@ -23,7 +23,7 @@ internal sealed class ListenHubs(IReadOnlyList<Reactor> reactors)
         _hubs
             .GetValue(server.Pool.Database, _ => new())
             .GetOrAdd((server.EndPoint!, encoding), key => new ListenHub(
-                key.GetOrCreate,
+                key.EndPoint,
                 key.Encoding,
                 server.Reactor,
                 reactors

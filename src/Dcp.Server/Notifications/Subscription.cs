@@ -45,13 +45,13 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// Called when notifications may be missing from now on, with a SQLSTATE and the reason. The client must not
     /// continue without knowing that.
     /// </summary>
-    internal required Action<string, CloseReason> Ended { get; init; }
+    internal required Action<string, CloseReason> OnEnded { get; init; }
 
     /// <summary>The server has to be asked for the client's channels.</summary>
-    internal required Func<bool> NeedsCapture { get; init; }
+    internal required Func<bool> NeedsChannelCapture { get; init; }
 
     /// <summary>The last transaction may have begun to listen. A <see cref="ChannelHandover"/> follows then.</summary>
-    internal bool MayHaveNewChannels => NeedsCapture();
+    internal bool MayHaveNewChannels => NeedsChannelCapture();
 
     /// <summary>The process id that the client was given at its login.</summary>
     internal int ClientProcessId { get; init; }
@@ -63,7 +63,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
     internal ChannelSet Channels { get; private set; } = ChannelSet.Empty;
 
     /// <summary>The number of its channels that are included in the counters.</summary>
-    internal int CountedChannels { get; set; }
+    internal int ReportedChannelCount { get; set; }
 
     internal bool HasQueued => _queue.Count > 0;
 
@@ -92,7 +92,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
         )
             _lastSelfNotification = null;
         client.Write(notification.Message);
-        counters.Sent += notification.Message.Length;
+        counters.BytesSent += notification.Message.Length;
         counters.Notifications++;
     }
 
@@ -101,19 +101,19 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// transaction. False if they have not arrived from the listening connection yet. The signal is then set for the
     /// next attempt, for up to one second.
     /// </summary>
-    /// <param name="isReadable">All waiting notifications can be sent in the client's encoding.</param>
-    internal bool TrySendSelfNotifications(Connection client, bool isReadable)
+    /// <param name="fitsEncoding">All waiting notifications can be sent in the client's encoding.</param>
+    internal bool TrySendSelfNotifications(Connection client, bool fitsEncoding)
     {
         if (_lastSelfNotification is not { } selfNotification)
             return true;
         var last = _queue.Last;
         while (last is not null && !last.Value.Message.AsSpan().SequenceEqual(selfNotification))
             last = last.Previous;
-        if (last is null && isReadable && !_isEnded)
+        if (last is null && fitsEncoding && !_isEnded)
             return false;
         _lastSelfNotification = null;
         RewriteSenderIds(last);
-        while (last is not null && isReadable && Next is { } next)
+        while (last is not null && fitsEncoding && Next is { } next)
         {
             WriteNext(client);
             if (ReferenceEquals(next, last.Value))
@@ -134,10 +134,10 @@ internal sealed class Subscription(Signal signal, Counters counters)
             if (!message.AsSpan().SequenceEqual(_selfNotifications[i]))
                 continue;
             var body = message.AsSpan(MessageScanner.HeaderSize);
-            var server = BinaryPrimitives.ReadInt32BigEndian(body);
+            var serverProcessId = BinaryPrimitives.ReadInt32BigEndian(body);
             last.Value = last.Value with
             {
-                Message = SharedNotification.BuildClientMessage(body, ClientProcessId, server),
+                Message = SharedNotification.BuildClientMessage(body, ClientProcessId, serverProcessId),
             };
             i--;
         }
@@ -153,7 +153,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
         if (_isEnded)
             return;
         _isEnded = true;
-        Ended(sqlState, reason);
+        OnEnded(sqlState, reason);
     }
 
     /// <summary>Removes channels that the client no longer listens to.</summary>
@@ -181,10 +181,10 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// listening connection delivers it, or it is sent later: notifications of new channels keep their place among the
     /// others.
     /// </summary>
-    /// <param name="server">The server's process id, if the server delivers this at the end of a transaction; otherwise
-    /// 0.</param>
-    /// <param name="mayBeNewChannel">The channel <see cref="MayHaveNewChannels"/>.</param>
-    internal bool OnServerNotification(ReadOnlySpan<byte> body, bool mayBeNewChannel, int server = 0)
+    /// <param name="serverProcessId">The server's process id, if the server delivers this at the end of a transaction;
+    /// otherwise 0.</param>
+    /// <param name="mayBeNewChannel">The channel may be new for the client (<see cref="MayHaveNewChannels"/>).</param>
+    internal bool OnServerNotification(ReadOnlySpan<byte> body, bool mayBeNewChannel, int serverProcessId = 0)
     {
         if (!NotificationMessage.TryParse(body, out var message))
             return true;
@@ -197,8 +197,8 @@ internal sealed class Subscription(Signal signal, Counters counters)
         }
 
         if (
-            _handover is { HasServerReachedMarker: true } passed
-            && (passed.Channels.Contains(channel) || Channels.Contains(channel))
+            _handover is { HasServerReachedMarker: true } passedHandover
+            && (passedHandover.Channels.Contains(channel) || Channels.Contains(channel))
         )
             return false;
         var isSubscribed = Channels.Contains(channel);
@@ -206,7 +206,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
             return true;
         if (isSubscribed && _heldFromServer.Count == 0)
         {
-            if (message.ProcessId == server && server != 0)
+            if (message.ProcessId == serverProcessId && serverProcessId != 0)
                 ExpectSelfNotification(SharedNotification.BuildMessage(body));
             return false;
         }
@@ -236,8 +236,9 @@ internal sealed class Subscription(Signal signal, Counters counters)
     }
 
     /// <summary>
-    /// Completes the handover after both have passed the marker. If both have delivered a notification of an older
-    /// channel, the client receives it once, in its place among the server's notifications of new channels.
+    /// Completes the handover after the server and the hub have passed the marker. If both have delivered a
+    /// notification of an older channel, the client receives it once, in its place among the server's notifications of
+    /// new channels.
     /// </summary>
     internal void CompleteHandover()
     {
@@ -246,10 +247,10 @@ internal sealed class Subscription(Signal signal, Counters counters)
         _handover = null;
         if (_heldFromServer.Count == 0)
             return;
-        List<SharedNotification> before = [.. _queue.Take(_countBeforeMarker)];
+        List<SharedNotification> beforeMarker = [.. _queue.Take(_countBeforeMarker)];
         List<SharedNotification> afterMarker = [.. _queue.Skip(_countBeforeMarker)];
         _queue.Clear();
-        foreach (var notification in Merge(before, oldChannels).Concat(afterMarker))
+        foreach (var notification in Merge(beforeMarker, oldChannels).Concat(afterMarker))
             _queue.AddLast(notification);
         _heldFromServer.Clear();
         _queuedBytes = _queue.Sum(notification => (long)notification.Message.Length);
@@ -257,23 +258,25 @@ internal sealed class Subscription(Signal signal, Counters counters)
     }
 
     /// <summary>
-    /// Merges the two lists. Counted backwards from the marker, both have the same notifications of older channels. If
-    /// the server has more, the client has already received the first ones. If the lists differ, because the client has
-    /// stopped and begun to listen in between, the new ones come last.
+    /// Merges the hub's notifications with those held from the server. Counted backwards from the marker, both have the
+    /// same notifications of older channels. If the server has more, the client has already received the first ones. If
+    /// the lists differ, because the client has stopped and begun to listen in between, the new ones come last.
     /// </summary>
-    private IEnumerable<SharedNotification> Merge(List<SharedNotification> before, ChannelSet oldChannels)
+    private IEnumerable<SharedNotification> Merge(List<SharedNotification> beforeMarker, ChannelSet oldChannels)
     {
         var duplicates = _heldFromServer.FindAll(notification => oldChannels.Contains(notification.Channel));
-        var common = Math.Min(duplicates.Count, before.Count);
-        var areEqual = before
-            .TakeLast(common)
-            .Zip(duplicates.TakeLast(common))
+        var commonCount = Math.Min(duplicates.Count, beforeMarker.Count);
+        var areEqual = beforeMarker
+            .TakeLast(commonCount)
+            .Zip(duplicates.TakeLast(commonCount))
             .All(pair => pair.First.Message.AsSpan().SequenceEqual(pair.Second.Message));
         if (!areEqual)
-            return before.Concat(_heldFromServer.Where(notification => !oldChannels.Contains(notification.Channel)));
-        var deliveredCount = duplicates.Count - common;
-        return before
-            .SkipLast(common)
+            return beforeMarker.Concat(
+                _heldFromServer.Where(notification => !oldChannels.Contains(notification.Channel))
+            );
+        var deliveredCount = duplicates.Count - commonCount;
+        return beforeMarker
+            .SkipLast(commonCount)
             .Concat(
                 _heldFromServer.Where(notification =>
                     !oldChannels.Contains(notification.Channel) || deliveredCount-- <= 0

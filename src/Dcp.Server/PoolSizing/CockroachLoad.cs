@@ -31,7 +31,7 @@ internal sealed class CockroachLoad
     {
         var previous = _previous;
         _previous = current;
-        var exhausted =
+        var exhaustedFraction =
             GetDurationUnit(current.Version) is { } unit && seconds > 0
                 ? Delta(current.ExhaustedDuration, previous?.ExhaustedDuration) * unit / seconds
                 : null;
@@ -41,12 +41,12 @@ internal sealed class CockroachLoad
         List<string> details = [];
         if (current.RunnablePerCpu is { } runnable)
             details.Add($"{runnable:0.0} runnable/cpu");
-        if (exhausted is { } fraction)
+        if (exhaustedFraction is { } fraction)
             details.Add($"slots exhausted {100 * fraction:0}%");
         if (meanWait is { } waited)
             details.Add($"admission wait {1000 * waited:0.0}ms");
         var pressure = Math.Max(
-            Math.Max((current.RunnablePerCpu ?? 0) / MaxRunnable, (exhausted ?? 0) / MaxExhaustedFraction),
+            Math.Max((current.RunnablePerCpu ?? 0) / MaxRunnable, (exhaustedFraction ?? 0) / MaxExhaustedFraction),
             (meanWait ?? 0) / MaxWaitSeconds
         );
         return new DatabaseLoad(pressure, string.Join(", ", details));
@@ -64,9 +64,16 @@ internal sealed class CockroachLoad
             || version.IndexOf('.', StringComparison.Ordinal) is var dot && dot < 0
         )
             return null;
-        if (!int.TryParse(version.AsSpan(1, dot - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var year))
+        if (
+            !int.TryParse(
+                version.AsSpan(1, dot - 1),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out var majorVersion
+            )
+        )
             return null;
-        return year >= 26 ? Nanosecond : Microsecond;
+        return majorVersion >= 26 ? Nanosecond : Microsecond;
     }
 
     /// <summary>The increase of a counter; null after a restart of the node, which resets its counters.</summary>

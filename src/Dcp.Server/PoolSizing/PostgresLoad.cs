@@ -4,8 +4,8 @@ namespace Dcp.Server.PoolSizing;
 
 /// <summary>
 /// Calculates the load of a PostgreSQL server from the state of its backends: those that wait for nothing need a core,
-/// and those that wait for a lock wait for each other. Each reading is only a moment, so it counts half, and all
-/// earlier ones the other half.
+/// and those that wait for a lock wait for each other. Readings are noisy, so each is averaged with the previous
+/// smoothed value.
 /// </summary>
 /// <param name="cores">The number of cores of the server's host; 0 if not set. Then only locks count.</param>
 internal sealed class PostgresLoad(int cores)
@@ -33,8 +33,8 @@ internal sealed class PostgresLoad(int cores)
     private const double StopGrowthPressure = 0.7;
     private const double MaxLockPressure = 0.95;
 
-    private double? _running;
-    private double? _blocked;
+    private double? _smoothedRunning;
+    private double? _smoothedBlockedFraction;
 
     /// <summary>Null if the response is invalid.</summary>
     internal DatabaseLoad? Parse(string result)
@@ -50,10 +50,13 @@ internal sealed class PostgresLoad(int cores)
         }
 
         var (running, blocked, active) = (numbers[0], numbers[1], numbers[2]);
-        _running = Smooth(_running, running);
-        _blocked = Smooth(_blocked, active > 0 ? (double)blocked / active : 0);
-        var cpuPressure = cores > 0 ? _running.Value / (MaxRunningPerCore * cores) : 0;
-        var lockPressure = Math.Min(MaxLockPressure, _blocked.Value / MaxBlockedFraction * StopGrowthPressure);
+        _smoothedRunning = Smooth(_smoothedRunning, running);
+        _smoothedBlockedFraction = Smooth(_smoothedBlockedFraction, active > 0 ? (double)blocked / active : 0);
+        var cpuPressure = cores > 0 ? _smoothedRunning.Value / (MaxRunningPerCore * cores) : 0;
+        var lockPressure = Math.Min(
+            MaxLockPressure,
+            _smoothedBlockedFraction.Value / MaxBlockedFraction * StopGrowthPressure
+        );
         var text = string.Create(
             CultureInfo.InvariantCulture,
             $"{running} running, {blocked} waiting for locks, {active} active{(cores > 0 ? $", {cores} cores" : "")}"

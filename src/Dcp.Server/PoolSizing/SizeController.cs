@@ -3,13 +3,13 @@ using Dcp.Server.Config;
 namespace Dcp.Server.PoolSizing;
 
 /// <summary>
-/// Finds the pool size with the highest throughput of the database, and follows it. It only receives numbers and
+/// Finds the pool size that gives the database its highest throughput, and tracks it. It only receives numbers and
 /// returns a size: it has no clock and reads nothing itself. It climbs the gradient of throughput over size by
-/// comparing a size above the current one with one below (Kiefer and Wolfowitz). Both are logarithms, so the gradient
-/// is an elasticity: 1 if each additional server does as much work as the others, 0 at the peak, and below 0 if more
-/// servers do less work. Servers have a cost, so it stops a little before the peak, where 10 % more of them would do
-/// less than <see cref="MinElasticity"/> of that in additional work. When the database reports an overload, the size
-/// falls at once by a fixed part, as in TCP.
+/// comparing a size above the current one with one below (Kiefer and Wolfowitz). Throughput and size are taken as
+/// logarithms, so the gradient is an elasticity: 1 if each additional server does as much work as the others, 0 at the
+/// peak, and below 0 if more servers do less work. Servers have a cost, so the search stops a little before the peak,
+/// where the elasticity falls below <see cref="MinElasticity"/>. When the database reports an overload, the size falls
+/// at once by a fixed fraction, as in TCP.
 /// </summary>
 /// <remarks>
 /// J. Kiefer, J. Wolfowitz, "Stochastic estimation of the maximum of a regression function" (1952); for the number of
@@ -22,7 +22,7 @@ internal sealed class SizeController
     /// <summary>The smallest elasticity for which another server is worth its cost.</summary>
     private const double MinElasticity = 0.1;
 
-    /// <summary>The distance of the tried sizes from the current one, up and down, as a part of it.</summary>
+    /// <summary>How far the probed sizes lie above and below the center, as a fraction of the center.</summary>
     private const double ProbeDistance = 0.15;
 
     /// <summary>The smallest elasticity with which the size continues to grow.</summary>
@@ -48,11 +48,11 @@ internal sealed class SizeController
     private double _previousThroughput;
     private int _previousSize;
     private long _previousTransactions;
-    private double _firstThroughput;
-    private int _firstSize;
+    private double _firstProbeThroughput;
+    private int _firstProbeSize;
     private bool _probesHighFirst = true;
     private bool _isSecondProbe;
-    private double _baseline;
+    private double _lastLogThroughput;
     private int _restWindowsLeft;
     private int _nextRestWindows = 1;
 
@@ -62,7 +62,7 @@ internal sealed class SizeController
         _center = bounds.InitialSize;
         Phase = SizePhase.Growing;
         Size = Center;
-        _window.Begin(hasChanged: true, SizeWindow.RoughScale);
+        _window.Begin(hasSizeChanged: true, SizeWindow.RoughScale);
     }
 
     internal SizeBounds Bounds { get; private set; }
@@ -73,9 +73,9 @@ internal sealed class SizeController
     internal int Size { get; private set; }
 
     /// <summary>The largest size that the current search tries.</summary>
-    internal int MaxProbedSize => Math.Max(Size, HighProbe);
+    internal int MaxProbedSize => Math.Max(Size, HighProbeSize);
 
-    /// <summary>The size that it considers best.</summary>
+    /// <summary>The best size found so far.</summary>
     internal int Center => (int)Math.Round(_center);
 
     /// <summary>The last gradient of throughput over size, as an elasticity.</summary>
@@ -113,7 +113,7 @@ internal sealed class SizeController
                 Grow(sample.Pressure);
                 break;
             case SizePhase.Probing:
-                Compare(sample.Pressure);
+                CompareProbes(sample.Pressure);
                 break;
             case SizePhase.Resting:
                 Rest();
@@ -188,7 +188,7 @@ internal sealed class SizeController
             >= MinGrowthElasticity;
     }
 
-    private void Compare(double pressure)
+    private void CompareProbes(double pressure)
     {
         if (!_isSecondProbe)
         {
@@ -199,10 +199,10 @@ internal sealed class SizeController
                 return;
             }
 
-            _firstThroughput = Throughput;
-            _firstSize = Size;
+            _firstProbeThroughput = Throughput;
+            _firstProbeSize = Size;
             _isSecondProbe = true;
-            Apply(SizePhase.Probing, _probesHighFirst ? LowProbe : HighProbe);
+            Apply(SizePhase.Probing, _probesHighFirst ? LowProbeSize : HighProbeSize);
             return;
         }
 
@@ -212,9 +212,9 @@ internal sealed class SizeController
             return;
         }
 
-        var logThroughput = (Math.Log(_firstThroughput) + Math.Log(Throughput)) / 2;
-        if (_firstThroughput > 0 && Throughput > 0)
-            Step(Slope(_firstSize, _firstThroughput, Size, Throughput), logThroughput, pressure);
+        var logThroughput = (Math.Log(_firstProbeThroughput) + Math.Log(Throughput)) / 2;
+        if (_firstProbeThroughput > 0 && Throughput > 0)
+            Step(Slope(_firstProbeSize, _firstProbeThroughput, Size, Throughput), logThroughput, pressure);
         _probesHighFirst = !_probesHighFirst;
         if (!_gain.IsSettled)
         {
@@ -229,8 +229,7 @@ internal sealed class SizeController
 
     private void Step(double slope, double logThroughput, double pressure)
     {
-        // A sudden change of the database itself between the two windows is not a gradient. Real ones are between -1
-        // and 1.
+        // Real gradients lie between -1 and 1. Larger values mean that the database changed between the windows.
         Elasticity = Math.Clamp(slope, -1, 1);
         if (HasJumped(logThroughput))
         {
@@ -238,10 +237,10 @@ internal sealed class SizeController
             _nextRestWindows = 1;
         }
 
-        if (_baseline != 0)
-            _noise.RecordChange(logThroughput - _baseline);
+        if (_lastLogThroughput != 0)
+            _noise.RecordChange(logThroughput - _lastLogThroughput);
         _noise.RecordGradient(Elasticity);
-        _baseline = logThroughput;
+        _lastLogThroughput = logThroughput;
         var gradient = Elasticity - MinElasticity;
         if (gradient > 0 && pressure >= NearOverloadPressure)
             gradient = 0;
@@ -261,17 +260,18 @@ internal sealed class SizeController
         if (--_restWindowsLeft <= 0)
             BeginProbe();
         else
-            _window.Begin(hasChanged: false, 1);
+            _window.Begin(hasSizeChanged: false, 1);
     }
 
     private bool HasJumped(double logThroughput) =>
-        _baseline != 0
-        && Math.Abs(logThroughput - _baseline) > Math.Max(JumpThreshold, JumpNoiseFactor * _noise.TypicalChange);
+        _lastLogThroughput != 0
+        && Math.Abs(logThroughput - _lastLogThroughput)
+            > Math.Max(JumpThreshold, JumpNoiseFactor * _noise.TypicalChange);
 
     private void BeginProbe()
     {
         _isSecondProbe = false;
-        Apply(SizePhase.Probing, _probesHighFirst ? HighProbe : LowProbe);
+        Apply(SizePhase.Probing, _probesHighFirst ? HighProbeSize : LowProbeSize);
     }
 
     /// <summary>Keeps the size for later, because no client waits and the size does not matter.</summary>
@@ -285,7 +285,7 @@ internal sealed class SizeController
     {
         Phase = phase;
         _window.Begin(
-            hasChanged: size != Size,
+            hasSizeChanged: size != Size,
             phase == SizePhase.Growing ? SizeWindow.RoughScale : _noise.WindowScale
         );
         Size = size;
@@ -294,16 +294,17 @@ internal sealed class SizeController
     private void SetCenter(double center) => _center = Math.Clamp(center, Bounds.Min, Bounds.Max);
 
     /// <summary>
-    /// The larger tried size: at least one above the center. If the bound prevents that, the smaller one is one lower.
+    /// The larger probed size: at least one above the center, unless that exceeds the maximum.
     /// </summary>
-    private int HighProbe => Math.Min(Bounds.Max, Math.Max(Center + 1, (int)Math.Round(_center * (1 + ProbeDistance))));
+    private int HighProbeSize =>
+        Math.Min(Bounds.Max, Math.Max(Center + 1, (int)Math.Round(_center * (1 + ProbeDistance))));
 
-    private int LowProbe
+    private int LowProbeSize
     {
         get
         {
             var low = Math.Max(Bounds.Min, Math.Min(Center - 1, (int)Math.Round(_center / (1 + ProbeDistance))));
-            return low < HighProbe ? low : Math.Max(Bounds.Min, HighProbe - 1);
+            return low < HighProbeSize ? low : Math.Max(Bounds.Min, HighProbeSize - 1);
         }
     }
 

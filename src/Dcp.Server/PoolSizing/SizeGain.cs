@@ -1,9 +1,9 @@
 namespace Dcp.Server.PoolSizing;
 
 /// <summary>
-/// The length of a step for its gradient. Kesten's rule: steps become shorter when the gradient changes its sign, as it
-/// does near an optimum, and not while it points in one direction. A minimum keeps the search active, because databases
-/// change. Many steps in one direction make them longer again.
+/// The factor that converts a gradient to a step length. Kesten's rule: steps become shorter when the gradient changes
+/// its sign, as it does near an optimum, and not while it points in one direction. A minimum keeps the search active,
+/// because databases change. A run of steps in one direction raises the factor again.
 /// </summary>
 /// <remarks>H. Kesten, "Accelerated stochastic approximation", Annals of Mathematical Statistics 29 (1958).</remarks>
 internal sealed class SizeGain

@@ -19,7 +19,7 @@ internal sealed class SizeNoise
     /// <summary>The usual change of throughput between two comparisons, as a logarithm.</summary>
     internal double TypicalChange { get; private set; }
 
-    /// <summary>The part of a step that is used.</summary>
+    /// <summary>The factor by which noise shortens a step.</summary>
     internal double StepScale => 1 / (1 + (_variance / (HalfStepDeviation * HalfStepDeviation)));
 
     /// <summary>The length for a window, relative to the usual one.</summary>
@@ -29,7 +29,7 @@ internal sealed class SizeNoise
     /// <summary>Records a change of throughput, as a logarithm.</summary>
     internal void RecordChange(double change) => TypicalChange += SmoothingFactor * (Math.Abs(change) - TypicalChange);
 
-    /// <summary>Records a gradient. Those at the same size only differ by chance.</summary>
+    /// <summary>Records a gradient. Gradients measured at the same size differ only by noise.</summary>
     internal void RecordGradient(double gradient)
     {
         if (_lastGradient is { } last)

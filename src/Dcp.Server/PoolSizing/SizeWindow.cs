@@ -11,7 +11,7 @@ internal sealed class SizeWindow
     /// </summary>
     private const long RequiredTransactions = 400;
 
-    /// <summary>The part of a window that is sufficient if only a difference of a third matters.</summary>
+    /// <summary>The fraction of a window that suffices to detect a throughput difference of a third.</summary>
     internal const double RoughScale = 0.25;
 
     /// <summary>The number of transactions after which a clear difference is visible.</summary>
@@ -49,13 +49,13 @@ internal sealed class SizeWindow
     internal bool CanDecideEarly => _seconds >= MinRoughSeconds && _transactions >= MinEarlyTransactions;
 
     /// <summary>
-    /// Begins a new window. The known duration of transactions determines when a change takes effect.
+    /// Begins a new window. After a size change, samples are ignored for about two mean transaction times.
     /// </summary>
     /// <param name="scale">The length, relative to the usual one.</param>
-    internal void Begin(bool hasChanged, double scale)
+    internal void Begin(bool hasSizeChanged, double scale)
     {
         _scale = scale;
-        _settlingSeconds = hasChanged ? Math.Clamp(2 * _meanLeaseSeconds, 0.3, MaxSettlingSeconds) : 0;
+        _settlingSeconds = hasSizeChanged ? Math.Clamp(2 * _meanLeaseSeconds, 0.3, MaxSettlingSeconds) : 0;
         _seconds = 0;
         _transactions = 0;
         _samples = _samplesWithWaiters = 0;

@@ -5,9 +5,9 @@ using Dcp.Server.Targets.HealthChecks;
 namespace Dcp.Server.PoolSizing;
 
 /// <summary>
-/// Fetches a node's <c>/_status/vars</c>. A secure node only answers checks without TLS, and redirects other requests
-/// to https on the same port, so dcp uses that. As in the check, the certificate is not verified (a node may have the
-/// console's, ui.crt), because dcp sends no secret and only receives statistics. Reactor thread.
+/// Fetches a node's <c>/_status/vars</c>. A secure node serves only health checks over plain HTTP and redirects other
+/// requests to HTTPS on the same port, which dcp then uses. As in the health check, the certificate is not verified (a
+/// node may have the console's, ui.crt), because dcp sends no secret and only receives statistics. Reactor thread.
 /// </summary>
 internal static class VarsRequest
 {
@@ -31,56 +31,58 @@ internal static class VarsRequest
 
     private static async Task<(VarsReader? Page, CheckResult? Failure)> FetchAsync(CheckRequest request, bool isTls)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(request);
-        if (check is null)
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
+        if (checkConnection is null)
             return (null, failure);
-        using (check)
+        using (checkConnection)
         {
-            if (isTls && await CheckTls.StartDirectAsync(check, request.Target.Host) is { } tlsFailure)
+            if (isTls && await CheckTls.StartDirectAsync(checkConnection, request.Target.Host) is { } tlsFailure)
                 return (null, tlsFailure);
 
-            check.SendGet(request.Target, request.Config.Method.Path);
-            return await ReadAsync(check);
+            checkConnection.SendGet(request.Target, request.Config.Method.Path);
+            return await ReadAsync(checkConnection);
         }
     }
 
-    private static async Task<(VarsReader? Page, CheckResult? Failure)> ReadAsync(CheckConnection check)
+    private static async Task<(VarsReader? Page, CheckResult? Failure)> ReadAsync(CheckConnection checkConnection)
     {
         VarsReader page = new();
         long length = 0;
-        for (var isLast = false; ; isLast = !await check.WaitAsync())
+        for (var isLastAttempt = false; ; isLastAttempt = !await checkConnection.WaitAsync())
         {
             // The first line may arrive in pieces.
-            if (length == 0 && check.Connection.Input.Length < StatusLength && !isLast)
+            if (length == 0 && checkConnection.Connection.Input.Length < StatusLength && !isLastAttempt)
                 continue;
             if (
                 length == 0
-                && !check.Connection.Input.IsEmpty
-                && CheckStatus(check.Connection.Input) is { } statusError
+                && !checkConnection.Connection.Input.IsEmpty
+                && CheckStatus(checkConnection.Connection.Input) is { } statusError
             )
                 return (null, statusError);
-            length += check.Connection.Input.Length;
-            page.Feed(check.Connection.Input);
-            check.Connection.Consume(check.Connection.Input.Length);
+            length += checkConnection.Connection.Input.Length;
+            page.Feed(checkConnection.Connection.Input);
+            checkConnection.Connection.Consume(checkConnection.Connection.Input.Length);
             if (length > MaxPageBytes)
                 return (null, CheckResult.Fail("L7RSP", "incomplete HTTP response"));
-            if (!isLast)
+            if (!isLastAttempt)
                 continue;
-            return check.IsExpired || length == 0 ? (null, check.NoResponseFailure("L7")) : (page, null);
+            return checkConnection.IsExpired || length == 0
+                ? (null, checkConnection.NoResponseFailure("L7"))
+                : (page, null);
         }
     }
 
     /// <summary>The error in the response's first line; null if there is none.</summary>
     private static CheckResult? CheckStatus(ReadOnlySpan<byte> input)
     {
-        var first = Encoding.ASCII.GetString(input[..Math.Min(input.Length, StatusLength)]);
-        if (first.Length < StatusLength || !first.StartsWith("HTTP/1.", StringComparison.Ordinal))
-            return CheckResult.Fail("L7STS", first);
-        return first[9..] switch
+        var statusLine = Encoding.ASCII.GetString(input[..Math.Min(input.Length, StatusLength)]);
+        if (statusLine.Length < StatusLength || !statusLine.StartsWith("HTTP/1.", StringComparison.Ordinal))
+            return CheckResult.Fail("L7STS", statusLine);
+        return statusLine[9..] switch
         {
             "200" => null,
             "301" or "302" or "307" or "308" => s_redirectToTls,
-            _ => CheckResult.Fail("L7STS", first),
+            _ => CheckResult.Fail("L7STS", statusLine),
         };
     }
 }

@@ -24,7 +24,7 @@ internal static class IdlePoolPruner
             return;
         foreach (var database in pools.Registry.Databases)
         {
-            if (!database.Config.IsAuto)
+            if (!database.Config.IsAutoCreated)
                 continue;
             if (database.IsPaused || database.IsDisabled || database.Pools.All.Any(pool => pool.UnusedSince is null))
             {

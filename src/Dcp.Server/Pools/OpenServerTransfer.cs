@@ -25,7 +25,7 @@ internal static class OpenServerTransfer
 
     /// <summary>
     /// Adds a server from another process. It counts under the limits but is accepted even above them. It is closed
-    /// when it comes back and there are too many. The caller has the server. On its reactor.
+    /// when it comes back and there are too many. The caller owns the server. On its reactor.
     /// </summary>
     internal static void Adopt(this Pool pool, ServerConnection server)
     {

@@ -5,7 +5,7 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Pools;
 
 /// <content>
-/// Servers that have to go: to free a slot, with their host, or to another host.
+/// Closes servers to free a slot, to drain their host, or to rebalance between hosts.
 /// </content>
 internal sealed partial class Pool
 {
@@ -53,7 +53,7 @@ internal sealed partial class Pool
     /// </summary>
     internal void CloseListeners(CloseReason reason)
     {
-        foreach (ServerConnection server in WithLock(static scheduler => scheduler.Listening.ToArray()))
+        foreach (ServerConnection server in WithLock(static scheduler => scheduler.ListeningServers.ToArray()))
         {
             server.CloseReason ??= reason;
             server.Reactor.Post(() => (server.Connection?.Owner as Signal)?.Set());

@@ -17,7 +17,7 @@ internal sealed partial class Pool
 
     private readonly ConcurrentDictionary<string, ParameterValues> _overridesByStartup = new();
     private readonly RequestedParameters?[] _recentStartups = new RequestedParameters?[16];
-    private int _nextRecent;
+    private int _nextRecentIndex;
     private volatile IReadOnlyList<KeyValuePair<string, string>> _loginParameters = [];
 
     /// <summary>The parameters of the last server's login. Set last and cleared first. Any thread.</summary>
@@ -34,10 +34,10 @@ internal sealed partial class Pool
     /// </summary>
     internal ParameterValues RejectedSettings { get; set; } = ParameterValues.Empty;
 
-    internal DefaultsChangeDetector OutdatedDefaults { get; } = new();
+    internal DefaultsChangeDetector DefaultsChangeDetector { get; } = new();
 
     /// <summary>Null until a client has asked for a sequence value in a later transaction. Any thread.</summary>
-    internal SequenceReadPredictor? SequenceReaders { get; set; }
+    internal SequenceReadPredictor? SequenceReadPredictor { get; set; }
 
     /// <summary>
     /// Closes all servers because their host or login has changed, perhaps to another database. The old servers'
@@ -84,7 +84,7 @@ internal sealed partial class Pool
     }
 
     /// <summary>
-    /// The session of a client with these startup parameters; null if a server has to try them. Any thread.
+    /// Finds the cached result of these startup parameters; null if a server has to validate them. Any thread.
     /// </summary>
     /// <param name="requested">The startup parameters other than user and database.</param>
     internal RequestedParameters? FindStartup(IReadOnlyList<KeyValuePair<string, string>> requested)
@@ -118,10 +118,10 @@ internal sealed partial class Pool
             application is null ? overrides : overrides.With(ApplicationName, application),
             Defaults
         );
-        return _recentStartups[(uint)Interlocked.Increment(ref _nextRecent) % _recentStartups.Length] = request;
+        return _recentStartups[(uint)Interlocked.Increment(ref _nextRecentIndex) % _recentStartups.Length] = request;
     }
 
-    /// <summary>Remembers the overrides that a server has made of startup parameters. Any thread.</summary>
+    /// <summary>Caches the setting overrides that resulted from a client's startup parameters. Any thread.</summary>
     internal void CacheStartup(RequestedParameters request)
     {
         if (_overridesByStartup.Count < MaxCachedStartups && LoginParameters.Count > 0)

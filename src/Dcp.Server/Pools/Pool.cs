@@ -18,7 +18,7 @@ internal sealed partial class Pool
     private readonly PoolScheduler _scheduler;
     private PoolLock _gate = new();
     private volatile PoolAutoSizer? _autoSizer;
-    private int _clients;
+    private int _clientCount;
 
     internal Pool(
         PoolSet set,
@@ -92,31 +92,33 @@ internal sealed partial class Pool
         }
     }
 
-    /// <summary>Requests may run again. A copy from <see cref="Settings"/>, which has many cache lines.</summary>
+    /// <summary>Requests may be retried. Copied from <see cref="Settings"/> to avoid cache misses.</summary>
     internal bool CanRetry { get; private set; }
 
-    /// <summary>Servers are reset after every transaction. Another copy.</summary>
+    /// <summary>Servers are reset after every transaction. Copied from the settings.</summary>
     internal bool AlwaysRunsResetQuery { get; private set; }
 
-    /// <summary>Servers are reset between any two clients. Another copy.</summary>
+    /// <summary>Servers are reset between any two clients. Copied from the settings.</summary>
     internal bool ResetsBetweenClients { get; private set; }
 
-    /// <summary>The pool's limits are for all nodes together. Another copy.</summary>
+    /// <summary>The pool's limits are for all nodes together. Copied from the settings.</summary>
     internal bool HasClusterLimits { get; private set; }
 
-    /// <summary>Other pools come first at a shared limit (quality_of_service=background). Another copy.</summary>
+    /// <summary>
+    /// Other pools come first at a shared limit (quality_of_service=background). Copied from the settings.
+    /// </summary>
     internal bool IsBackground { get; private set; }
 
     /// <summary>The pool was removed and does not come back: a new client gets a new pool.</summary>
     internal bool IsRemoved { get; set; }
 
     /// <summary>The number of clients that belong to the pool, waiting or not. Their sessions maintain it.</summary>
-    internal int ClientCount => Volatile.Read(ref _clients);
+    internal int ClientCount => Volatile.Read(ref _clientCount);
 
     /// <summary>The current size, 0 for no limit. Any thread.</summary>
     internal int Size => _autoSizer?.Size ?? Settings.PoolSize;
 
-    /// <summary>The automatic sizing (pool_size = auto); null if it is fixed. Any thread.</summary>
+    /// <summary>The automatic sizing (pool_size = auto); null if the size is fixed. Any thread.</summary>
     internal PoolAutoSizer? AutoSizer => _autoSizer;
 
     /// <summary>Clients wait for a server. Any thread.</summary>
@@ -146,9 +148,9 @@ internal sealed partial class Pool
     internal void RefreshCredentials(ScramKeys? keys) =>
         Credentials = PoolCredentials.Resolve(Set.Registry.Config, Database, User.Name, keys ?? Credentials.Keys);
 
-    internal void OnClientJoined() => Interlocked.Increment(ref _clients);
+    internal void OnClientJoined() => Interlocked.Increment(ref _clientCount);
 
-    internal void OnClientLeft() => Interlocked.Decrement(ref _clients);
+    internal void OnClientLeft() => Interlocked.Decrement(ref _clientCount);
 
     /// <summary>Records that the pool is about to be used. Any thread.</summary>
     internal void Touch() => WithLock(static scheduler => scheduler.Touch());
@@ -214,8 +216,8 @@ internal sealed partial class Pool
     /// </summary>
     internal void OnCancelCompleted(ServerConnection server)
     {
-        server.PendingCancels--;
-        if (server.PendingCancels == 0 && server.State == ServerState.BeingCanceled)
+        server.PendingCancelCount--;
+        if (server.PendingCancelCount == 0 && server.State == ServerState.BeingCanceled)
             Return(server);
     }
 
@@ -267,7 +269,7 @@ internal sealed partial class Pool
         PoolSet.OnServerClosed(this);
     }
 
-    /// <summary>Handles an idle server that was lost or sent something that it may not. On its reactor.</summary>
+    /// <summary>Handles an idle server that was lost or sent an unexpected message. On its reactor.</summary>
     internal void OnIdleServerLost(ServerConnection server, CloseReason reason)
     {
         var now = server.Reactor.Clock.GetTimestamp();
@@ -354,7 +356,7 @@ internal sealed partial class Pool
                 Discard(server!, decision.CloseReason!);
                 return false;
             case PoolAction.Evict:
-                // This pool is called again when that server has closed.
+                // This pool tries again when the evicted server has closed.
                 PoolSet.EvictIdle(this, decision.Limit!);
                 return false;
             case PoolAction.Fail:
@@ -385,7 +387,7 @@ internal sealed partial class Pool
         else
             _autoSizer = null;
         WithLock(scheduler =>
-            scheduler.SetAutoSize(_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.Overflow)
+            scheduler.SetAutoSize(_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.OverflowCount)
         );
     }
 }

@@ -10,12 +10,12 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class PoolAutoSizer(SizeBounds bounds)
 {
-    /// <summary>Shortest time between two measurements. Shorter ones would contain too little.</summary>
+    /// <summary>Shortest time between two measurements. Shorter intervals would contain too few transactions.</summary>
     private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(250);
 
     private long _sampledAt;
-    private long _transactions;
-    private long _leaseTime;
+    private long _lastTransactionCount;
+    private long _lastTransactionTime;
     private int _loggedSize = bounds.InitialSize;
 
     /// <summary>Maximum number of servers in use.</summary>
@@ -50,18 +50,18 @@ internal sealed class PoolAutoSizer(SizeBounds bounds)
         Counters sum = new();
         foreach (var counters in pool.CountersByReactor)
             counters.AddTo(sum);
-        loadMonitor.OnHeartbeat(isUsed: sum.Transactions != _transactions || pool.HasWaiters);
+        loadMonitor.OnHeartbeat(isUsed: sum.Transactions != _lastTransactionCount || pool.HasWaiters);
         SizeSample sample = new(
             elapsed.TotalSeconds,
-            sum.Transactions - _transactions,
-            (double)(sum.TransactionTime - _leaseTime) / clock.TimestampFrequency,
+            sum.Transactions - _lastTransactionCount,
+            (double)(sum.TransactionTime - _lastTransactionTime) / clock.TimestampFrequency,
             pool.HasWaiters,
             Load.Pressure
         );
         var isFirst = _sampledAt == 0;
         _sampledAt = now;
-        _transactions = sum.Transactions;
-        _leaseTime = sum.TransactionTime;
+        _lastTransactionCount = sum.Transactions;
+        _lastTransactionTime = sum.TransactionTime;
         Controller.SetBounds(HostLimit.ClampBounds(pool, newBounds));
         if (!isFirst)
             Controller.AddSample(sample);

@@ -22,8 +22,8 @@ internal readonly record struct PoolDecision(
     /// <summary>Time until the pool has to ask again; zero if it need not.</summary>
     internal TimeSpan RetryDelay { get; init; }
 
-    /// <summary>The obstacle can be removed, or disappears with time.</summary>
-    internal bool IsTemporary => Action == PoolAction.Evict || RetryDelay > TimeSpan.Zero;
+    /// <summary>The pool is blocked, but can continue after an eviction or a delay.</summary>
+    internal bool IsResolvable => Action == PoolAction.Evict || RetryDelay > TimeSpan.Zero;
 
     internal static PoolDecision Wait(string reason) => new(PoolAction.Wait, reason);
 

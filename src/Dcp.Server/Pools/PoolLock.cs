@@ -23,10 +23,10 @@ internal struct PoolLock()
             return new LockScope(_lock, null, 0);
         }
 
-        var contended = !_lock.TryEnter();
-        if (contended)
+        var wasContended = !_lock.TryEnter();
+        if (wasContended)
             _lock.Enter();
-        meter.OnEntered(contended);
+        meter.OnEntered(wasContended);
         return new LockScope(_lock, meter, Stopwatch.GetTimestamp());
     }
 

@@ -4,7 +4,7 @@ using System.Numerics;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Measures for how long a pool's lock was held each time. Counts by duration, with sixteen steps for each doubling of
+/// Measures for how long a pool's lock was held each time. Keeps a histogram with sixteen buckets for each power of two
 /// nanoseconds. Written under the lock. Read it when the lock is no longer in use, or the latest values may be missing.
 /// </summary>
 internal sealed class PoolLockMeter
@@ -25,9 +25,9 @@ internal sealed class PoolLockMeter
 
     internal long MaxNanoseconds { get; private set; }
 
-    internal void OnEntered(bool contended)
+    internal void OnEntered(bool wasContended)
     {
-        if (contended)
+        if (wasContended)
             ContendedCount++;
     }
 

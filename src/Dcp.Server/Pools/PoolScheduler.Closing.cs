@@ -4,12 +4,12 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Pools;
 
 /// <content>
-/// Servers that have to go although no client has released them.
+/// Closes servers outside of a client's release: lost, expired, surplus or drained ones.
 /// </content>
 internal sealed partial class PoolScheduler
 {
     /// <summary>
-    /// Handles an idle server that was lost or sent something that it may not. The decision may have a pause before a
+    /// Handles an idle server that was lost or sent an unexpected message. The decision may have a pause before a
     /// server is opened for the minimum. It is Wait if a client has just taken the server, and will notice the error.
     /// </summary>
     internal PoolDecision OnIdleServerLost(PooledServer server, CloseReason reason, long now)
@@ -18,7 +18,7 @@ internal sealed partial class PoolScheduler
             return PoolDecision.Wait("it is in use");
         Move(server, ServerState.Active);
 
-        // A server that closes soon after its login is probably followed by others: without a pause, forever.
+        // If a server closes right after its login, the next probably will too. The pause prevents a reconnect loop.
         var pause = _time.ToTicks(LoginBackoff.InitialDelay);
         if (server.HasServed || now - server.ConnectedAt >= pause)
             return PoolDecision.Close(server, reason);
@@ -31,30 +31,30 @@ internal sealed partial class PoolScheduler
     internal IReadOnlyList<PoolDecision> OnHeartbeat(long now, bool hasClients)
     {
         Overload.OnHeartbeat(now);
-        List<PoolDecision> closing = [];
+        List<PoolDecision> closeDecisions = [];
         var idleTimeout = _time.ToTicks(_settings.ServerIdleTimeout);
         foreach (var server in Shared.Idle)
         {
-            if (GetCloseReason(server, now, closing.Count) is { } reason)
+            if (GetCloseReason(server, now, closeDecisions.Count) is { } reason)
             {
-                closing.Add(PoolDecision.Close(server, reason));
+                closeDecisions.Add(PoolDecision.Close(server, reason));
                 if (reason == CloseReason.LifetimeExpired)
                     break;
             }
             else if (
                 idleTimeout > 0
-                && OpenCount - closing.Count > _constraints.MinServers
+                && OpenCount - closeDecisions.Count > _constraints.MinServers
                 && now - server.IdleSince >= idleTimeout
             )
             {
-                closing.Add(PoolDecision.Close(server, CloseReason.IdleTimeout));
+                closeDecisions.Add(PoolDecision.Close(server, CloseReason.IdleTimeout));
             }
         }
 
-        foreach (var decision in closing)
+        foreach (var decision in closeDecisions)
             Move(decision.Server!, ServerState.Active);
         UnusedSince = hasClients || Servers.Any() ? null : UnusedSince ?? now;
-        return closing;
+        return closeDecisions;
     }
 
     /// <summary>

@@ -21,7 +21,7 @@ internal sealed partial class PoolScheduler
     private readonly WaitQueue _queue;
     private readonly PoolServers _servers;
     private PoolerSettings _settings;
-    private ServerLifetimePolicy _lifetime;
+    private ServerLifetimePolicy _lifetimePolicy;
     private long _checkDelay;
     private bool _isRoundRobin;
 
@@ -39,7 +39,7 @@ internal sealed partial class PoolScheduler
     /// <summary>Number of servers to open because others were closed to be moved.</summary>
     private int _pendingReplacements;
 
-    /// <summary>The pool knows when servers may be opened again, and will ask then.</summary>
+    /// <summary>A timer will retry opening servers when the rate limit allows it.</summary>
     private bool _isRetryScheduled;
 
     internal PoolScheduler(int reactorCount, PoolTime time, PoolerSettings settings, IPoolConstraints constraints)
@@ -63,7 +63,7 @@ internal sealed partial class PoolScheduler
         set
         {
             _settings = value;
-            _lifetime.Configure(value, _time);
+            _lifetimePolicy.Configure(value, _time);
             Overload.CanShed = value.LoadShedding;
             _isRoundRobin = value.ServerRoundRobin;
             _checkDelay = value.CheckQuery is null ? long.MaxValue : _time.ToTicks(value.ServerCheckDelay);
@@ -74,10 +74,10 @@ internal sealed partial class PoolScheduler
 
     /// <summary>Applies the current size of an auto-sized pool; 0 if the size is fixed.</summary>
     /// <param name="size">Maximum number of servers in use.</param>
-    /// <param name="ceiling">Maximum number of open servers. With one limit for all sizes that are tried, no server is
-    /// opened or closed for a try.</param>
-    internal void SetAutoSize(int size, int ceiling, int overflow = 0) =>
-        (_maxInUse, _maxOpen) = size > 0 ? (size + overflow, ceiling + overflow) : (0, _settings.PoolSize + overflow);
+    /// <param name="maxOpen">Maximum number of open servers. It covers all probed sizes, so that probing opens and
+    /// closes no server.</param>
+    internal void SetAutoSize(int size, int maxOpen, int overflow = 0) =>
+        (_maxInUse, _maxOpen) = size > 0 ? (size + overflow, maxOpen + overflow) : (0, _settings.PoolSize + overflow);
 
     /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
     internal int WaitingCount => _queue.Count + _queue.DedicatedCount;
@@ -93,7 +93,7 @@ internal sealed partial class PoolScheduler
     internal long LastResponseAt { get; private set; } = long.MinValue;
 
     /// <summary>The pool has no server and no waiting client.</summary>
-    internal bool IsUnused => WaitingCount == 0 && Listening.Count == 0 && !Servers.Any();
+    internal bool IsUnused => WaitingCount == 0 && ListeningServers.Count == 0 && !Servers.Any();
 
     internal long? OldestWaitSince =>
         (_queue.First(ServerKind.Shared) ?? _queue.First(ServerKind.Dedicated))?.WaitingSince;
@@ -118,7 +118,7 @@ internal sealed partial class PoolScheduler
     /// <summary>All servers except those that listen: first the shared ones, in the order of opening.</summary>
     internal IEnumerable<PooledServer> Servers => _servers.All;
 
-    internal IReadOnlyList<PooledServer> Listening => _servers[ServerKind.Listening].All;
+    internal IReadOnlyList<PooledServer> ListeningServers => _servers[ServerKind.Listening].All;
 
     /// <summary>The number of <see cref="Servers"/> in this state.</summary>
     internal int CountInState(ServerState state) => _servers.CountInState(state);
@@ -148,8 +148,8 @@ internal sealed partial class PoolScheduler
 
     /// <summary>
     /// Number of positions by which a client may overtake one on another reactor. No client waits for more than twice
-    /// as many as were before it. Without this, servers would always move, and all to the same reactor: clients that
-    /// arrive together also wait together, and the reactors would work in turns.
+    /// as many clients as were ahead of it. Without overtaking, servers would always move, and all to the same reactor:
+    /// clients that arrive together also wait together, and the reactors would work in turns.
     /// </summary>
     private int MaxOvertake => Math.Max(2 * Shared.Count, _queue.Count);
 
@@ -208,7 +208,7 @@ internal sealed partial class PoolScheduler
         if (_queue.Count > 0)
             Overload.OnReturned(server, InUseCount, now);
         (server.IsBeingChecked, server.LeasedAt) = (false, null);
-        if (server.PendingCancels > 0)
+        if (server.PendingCancelCount > 0)
         {
             Move(server, ServerState.BeingCanceled);
             return PoolDecision.Wait("a cancel request is under way");
@@ -225,7 +225,8 @@ internal sealed partial class PoolScheduler
             return PoolDecision.Close(server, limit.EvictionReason);
         var canAssign = _queue.Count > 0 && (_maxInUse == 0 || InUseCount <= _maxInUse);
         var next = canAssign
-            ? _queue.Order?.Choose(_queue, reactorIndex, InUseCount, now) ?? _queue.ChooseFor(reactorIndex, MaxOvertake)
+            ? _queue.OverloadOrder?.Choose(_queue, reactorIndex, InUseCount, now)
+                ?? _queue.ChooseFor(reactorIndex, MaxOvertake)
             : null;
         if (!_queue.HasOnlyShared && ShouldEvictForDedicated(next))
         {
@@ -275,13 +276,13 @@ internal sealed partial class PoolScheduler
             var decision = OpenFor(client, now);
             if (decision.Action == PoolAction.Open)
                 return decision;
-            if (!blocker.IsTemporary)
+            if (!blocker.IsResolvable)
                 blocker = decision;
         }
 
-        if (withMinimum && !blocker.IsTemporary)
+        if (withMinimum && !blocker.IsResolvable)
             blocker = OpenForMinimum(now);
-        return blocker.IsTemporary ? ResolveBlocker(blocker) : blocker;
+        return blocker.IsResolvable ? ResolveBlocker(blocker) : blocker;
     }
 
     /// <summary>The pause of a decision is over, so the limit is checked again.</summary>
@@ -315,7 +316,7 @@ internal sealed partial class PoolScheduler
     /// <summary>Forgets failed logins, because the host or login has changed.</summary>
     internal void ClearLoginFailure() => _loginBackoff.Reset();
 
-    /// <summary>Records that dcp asks the server something before it comes back.</summary>
+    /// <summary>Records that dcp runs an internal query on the server before returning it to the pool.</summary>
     internal void MarkTesting(PooledServer server) => Move(server, ServerState.Tested);
 
     /// <summary>Removes a server that is gone. False if it was already removed.</summary>
@@ -332,7 +333,7 @@ internal sealed partial class PoolScheduler
         return true;
     }
 
-    /// <summary>Adds a server from another process, which a client has.</summary>
+    /// <summary>Adds a server from another process, as in use by a client.</summary>
     internal void Adopt(PooledServer server)
     {
         _loginBackoff.OnSuccess();
@@ -388,10 +389,10 @@ internal sealed partial class PoolScheduler
         var reason = PoolReason.ClientWaiting;
         if (client.Kind == ServerKind.Shared)
         {
-            var opening = Shared.CountInState(ServerState.New);
-            if (_queue.Count <= opening + _servers.CountBeingChecked())
+            var openingCount = Shared.CountInState(ServerState.New);
+            if (_queue.Count <= openingCount + _servers.CountBeingChecked())
                 return PoolDecision.Wait(PoolReason.EnoughPending);
-            if (!_loginBackoff.CanStartLogin(opening, now))
+            if (!_loginBackoff.CanStartLogin(openingCount, now))
                 return PoolDecision.Wait(PoolReason.LoginBackoff);
             if (IsAtMaxInUse)
                 return PoolDecision.Wait(PoolReason.Full);
@@ -441,7 +442,7 @@ internal sealed partial class PoolScheduler
         );
     }
 
-    /// <summary>Acquires a slot under the shared limits. Null if there was one.</summary>
+    /// <summary>Acquires a slot under the shared limits. Returns null on success.</summary>
     private PoolDecision? TryAcquireSlot(ServerKind kind, SlotPriority priority) =>
         _constraints.TryAcquire(kind, priority) switch
         {
@@ -486,16 +487,16 @@ internal sealed partial class PoolScheduler
     /// The reason to close a server; null if it may stay. Whether the server is usable is not checked here, because
     /// only its own reactor may do that.
     /// </summary>
-    /// <param name="closing">Number of servers that are already about to be closed.</param>
-    private CloseReason? GetCloseReason(PooledServer server, long now, int closing = 0)
+    /// <param name="closingCount">Number of servers that are already about to be closed.</param>
+    private CloseReason? GetCloseReason(PooledServer server, long now, int closingCount = 0)
     {
         if (server.CloseReason is { } reason)
             return reason;
         if (_constraints.IsPaused)
             return CloseReason.Paused;
-        if (_maxOpen > 0 && OpenCount - closing > _maxOpen + (_queue.Count > 0 ? _settings.ReserveServers : 0))
+        if (_maxOpen > 0 && OpenCount - closingCount > _maxOpen + (_queue.Count > 0 ? _settings.ReserveServers : 0))
             return CloseReason.AboveSize;
-        return _lifetime.TryRetire(server, _maxOpen, now) ? CloseReason.LifetimeExpired : null;
+        return _lifetimePolicy.TryRetire(server, _maxOpen, now) ? CloseReason.LifetimeExpired : null;
     }
 
     private void Move(PooledServer server, ServerState to) => _servers[server.Kind].Move(server, to);

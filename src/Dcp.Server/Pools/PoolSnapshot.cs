@@ -26,19 +26,19 @@ internal sealed record PoolSnapshot(
     /// <summary>Under the pool's lock.</summary>
     internal static PoolSnapshot Create(Pool pool, PoolScheduler scheduler, long now)
     {
-        var needingCheck = scheduler.CountNeedingCheck(now);
+        var needsCheckCount = scheduler.CountNeedingCheck(now);
         return new PoolSnapshot(
             pool,
             scheduler.WaitingCount + pool.WaitingReads.Count,
             scheduler.OldestWaitSince,
             scheduler.CountInState(ServerState.New),
-            scheduler.CountInState(ServerState.Idle) - needingCheck,
-            needingCheck,
+            scheduler.CountInState(ServerState.Idle) - needsCheckCount,
+            needsCheckCount,
             scheduler.CountInState(ServerState.Active),
             scheduler.CountInState(ServerState.Tested),
             scheduler.CountInState(ServerState.BeingCanceled),
             [.. scheduler.Servers.Cast<ServerConnection>()],
-            [.. scheduler.Listening.Cast<ServerConnection>()]
+            [.. scheduler.ListeningServers.Cast<ServerConnection>()]
         );
     }
 }

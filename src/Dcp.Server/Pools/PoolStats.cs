@@ -7,7 +7,7 @@ namespace Dcp.Server.Pools;
 internal static class PoolStats
 {
     /// <summary><c>database/user</c>, the subject of the pool's problems.</summary>
-    internal static string Name(this Pool pool) => $"{pool.Database.Name}/{pool.User.Name}";
+    internal static string GetName(this Pool pool) => $"{pool.Database.Name}/{pool.User.Name}";
 
     /// <summary>The latencies of one kind, over all reactors.</summary>
     internal static LatencyStats GetLatencies(this Pool pool, LatencyKind kind)

@@ -23,7 +23,7 @@ internal static class Rebalancer
 
     private static void RebalanceDatabase(PoolSet pools, Database database, TargetSet targets)
     {
-        Pool[] all = [.. database.Pools.All];
+        Pool[] databasePools = [.. database.Pools.All];
         var maxMoves = 1 + (targets.Members.Sum(target => target.ActiveCount) / BatchDivisor);
         for (var moved = 0; moved < maxMoves; moved++)
         {
@@ -34,12 +34,12 @@ internal static class Rebalancer
                 return;
             }
 
-            // Servers in use may stay so for a long time.
-            if (all.Sum(pool => pool.CountRebalancing(from)) >= surplus)
+            // Enough servers are already marked to move, but are still in use.
+            if (databasePools.Sum(pool => pool.CountRebalancing(from)) >= surplus)
                 return;
             if (
-                !all.Any(pool => pool.TryRebalanceOne(from, onlyIdle: true))
-                && !all.Any(pool => pool.TryRebalanceOne(from, onlyIdle: false))
+                !databasePools.Any(pool => pool.TryRebalanceOne(from, onlyIdle: true))
+                && !databasePools.Any(pool => pool.TryRebalanceOne(from, onlyIdle: false))
             )
                 return;
         }

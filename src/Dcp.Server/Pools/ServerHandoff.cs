@@ -46,7 +46,7 @@ internal static class ServerHandoff
         }
     }
 
-    /// <summary>Kept apart from the rest, so that a server that arrives needs no allocation.</summary>
+    /// <summary>A separate method, so that a successful handoff allocates no closure.</summary>
     private static void Requeue(ServerConnection server, Waiter waiter)
     {
         var pool = server.Pool;

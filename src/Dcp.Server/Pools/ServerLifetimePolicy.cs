@@ -6,22 +6,22 @@ namespace Dcp.Server.Pools;
 internal struct ServerLifetimePolicy
 {
     private long _lifetime;
-    private int _jitter;
+    private int _jitterPercent;
     private long? _lastRetiredAt;
 
     internal void Configure(PoolerSettings settings, PoolTime time) =>
-        (_lifetime, _jitter) = (time.ToTicks(settings.ServerLifetime), settings.ServerLifetimeJitter);
+        (_lifetime, _jitterPercent) = (time.ToTicks(settings.ServerLifetime), settings.ServerLifetimeJitter);
 
     /// <summary>True if the server has to be closed now. The caller closes it.</summary>
-    /// <param name="size">Limit of the pool's open servers; 0 for none.</param>
-    internal bool TryRetire(PooledServer server, int size, long now)
+    /// <param name="maxOpen">Limit of the pool's open servers; 0 for none.</param>
+    internal bool TryRetire(PooledServer server, int maxOpen, long now)
     {
         if (_lifetime == 0)
             return server.HasServed;
-        if (now - server.ConnectedAt < server.GetJitteredLifetime(_lifetime, _jitter))
+        if (now - server.ConnectedAt < server.GetJitteredLifetime(_lifetime, _jitterPercent))
             return false;
         // Servers are closed one by one over the lifetime, so that a pool is never emptied at once.
-        if (size > 0 && now - _lastRetiredAt < _lifetime / size)
+        if (maxOpen > 0 && now - _lastRetiredAt < _lifetime / maxOpen)
             return false;
         _lastRetiredAt = now;
         return true;

@@ -4,7 +4,7 @@ namespace Dcp.Server.Pools;
 /// The servers of one kind. The list that contains a server is its state, and the list's length is the number of
 /// servers in that state. Servers in use are only in the list of all. Idle ones are kept by reactor, in the order in
 /// which they became idle. So a client that takes one from its own reactor touches no memory that another core has
-/// written, except the pool's lock. Under that lock.
+/// written, except the pool's lock. Used under the pool's lock.
 /// </summary>
 /// <param name="reactorCount">0 if each server belongs to one client until it is closed, so that none is ever
 /// idle.</param>
@@ -13,8 +13,8 @@ internal sealed class ServerLists(int reactorCount)
     private readonly List<PooledServer> _all = [];
     private readonly IntrusiveList<PooledServer> _new = new();
     private readonly IntrusiveList<PooledServer> _tested = new();
-    private readonly IntrusiveList<PooledServer> _canceled = new();
-    private readonly IntrusiveList<PooledServer>[] _idle =
+    private readonly IntrusiveList<PooledServer> _beingCanceled = new();
+    private readonly IntrusiveList<PooledServer>[] _idleByReactor =
     [
         .. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<PooledServer>()),
     ];
@@ -27,19 +27,19 @@ internal sealed class ServerLists(int reactorCount)
     /// <summary>All servers, in the order in which they were opened.</summary>
     internal IReadOnlyList<PooledServer> All => _all;
 
-    internal IEnumerable<PooledServer> Idle => _idle.SelectMany(list => list.All);
+    internal IEnumerable<PooledServer> Idle => _idleByReactor.SelectMany(list => list.All);
 
-    /// <summary>Servers that dcp asks something before they come back.</summary>
-    internal IEnumerable<PooledServer> Tested => _tested.All;
+    /// <summary>Servers that run an internal query before they return to the pool.</summary>
+    internal IEnumerable<PooledServer> TestedServers => _tested.All;
 
     internal int CountInState(ServerState state) =>
         state switch
         {
             ServerState.New => _new.Count,
             ServerState.Idle => IdleCount,
-            ServerState.Active => Count - IdleCount - _new.Count - _tested.Count - _canceled.Count,
+            ServerState.Active => Count - IdleCount - _new.Count - _tested.Count - _beingCanceled.Count,
             ServerState.Tested => _tested.Count,
-            ServerState.BeingCanceled => _canceled.Count,
+            ServerState.BeingCanceled => _beingCanceled.Count,
             _ => 0,
         };
 
@@ -69,7 +69,7 @@ internal sealed class ServerLists(int reactorCount)
                 break;
             case ServerState.Idle:
                 server.IdleSequence = _nextIdleSequence++;
-                _idle[server.ReactorIndex].AddLast(server);
+                _idleByReactor[server.ReactorIndex].AddLast(server);
                 IdleCount++;
                 break;
             case ServerState.Closed:
@@ -77,23 +77,24 @@ internal sealed class ServerLists(int reactorCount)
                 Count--;
                 break;
             default:
-                (to == ServerState.Tested ? _tested : _canceled).AddLast(server);
+                (to == ServerState.Tested ? _tested : _beingCanceled).AddLast(server);
                 break;
         }
     }
 
     /// <summary>The idle server on this reactor that became idle first or last, or null.</summary>
-    internal PooledServer? PeekIdleOn(int reactor, bool oldest) => oldest ? _idle[reactor].First : _idle[reactor].Last;
+    internal PooledServer? PeekIdleOn(int reactorIndex, bool oldest) =>
+        oldest ? _idleByReactor[reactorIndex].First : _idleByReactor[reactorIndex].Last;
 
     /// <summary>
-    /// An idle server on the client's reactor, or null: the preferred one, or the last one to become idle, unless one
-    /// of the few before it has the client's parameters and it has not.
+    /// An idle server on the client's reactor, or null: the client's preferred server, else a recently idle one with
+    /// the client's parameters, else the most recently idle one.
     /// </summary>
     internal PooledServer? FindIdleFor(Waiter client)
     {
         // The lock is held meanwhile, and servers that were idle for long should be able to time out.
         const int maxCompared = 16;
-        var last = _idle[client.ReactorIndex].Last;
+        var last = _idleByReactor[client.ReactorIndex].Last;
         for (var idle = last; client.PreferredServerId != 0 && idle is not null; idle = idle.Previous)
         {
             if (idle.Id == client.PreferredServerId)
@@ -117,7 +118,7 @@ internal sealed class ServerLists(int reactorCount)
     internal PooledServer? PeekIdle(bool oldest)
     {
         PooledServer? found = null;
-        for (var i = 0; i < _idle.Length; i++)
+        for (var i = 0; i < _idleByReactor.Length; i++)
         {
             if (
                 PeekIdleOn(i, oldest) is { } candidate

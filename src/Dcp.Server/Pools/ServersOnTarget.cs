@@ -9,7 +9,7 @@ internal static class ServersOnTarget
     /// <summary>Servers on a target that are in use.</summary>
     internal static IEnumerable<PooledServer> GetBusyServers(this PoolScheduler scheduler, TargetState target) =>
         scheduler
-            .Servers.Concat(scheduler.Listening)
+            .Servers.Concat(scheduler.ListeningServers)
             .Where(server => server.State != ServerState.Idle && ReferenceEquals(server.TargetState, target));
 
     /// <summary>The number of servers on a target that are to be moved and still exist.</summary>

@@ -5,14 +5,14 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Caches what dcp learned when a pool's servers have listed all their settings. Such a list is exact and expensive.
-/// These entries let cheaper probes take its place. An entry that is lost only costs another list. Any thread.
+/// The cache lets cheaper probes replace it. A lost entry only costs another full list. Any thread.
 /// </summary>
 internal sealed class SettingsProbeCache
 {
     /// <summary>Maximum number of entries. When it is reached, all are forgotten.</summary>
     private const int MaxEntries = 2000;
 
-    private readonly ConcurrentDictionary<(string Reason, string Hash), ParameterValues> _hashes = new();
+    private readonly ConcurrentDictionary<(string Reason, string Hash), ParameterValues> _parametersByHash = new();
 
     /// <summary>The settings that loaded modules define, which a hash has to include.</summary>
     internal string[] ModuleSettings { get; private set; } = [];
@@ -21,18 +21,18 @@ internal sealed class SettingsProbeCache
     internal string[] BaselineFindings { get; set; } = [];
 
     /// <summary>
-    /// A server with these parameters has told this hash before, so no setting has changed. The first list after each
-    /// cause shows the settings of the modules that it loads.
+    /// A server with these parameters has returned this hash before, so no setting has changed. The first list after
+    /// each cause shows the settings of the modules that it loads.
     /// </summary>
     internal bool IsUnchanged(StateCause? cause, string hash, ParameterValues parameters) =>
-        _hashes.TryGetValue((cause?.Reason ?? "", hash), out var existing) && existing.Matches(parameters);
+        _parametersByHash.TryGetValue((cause?.Reason ?? "", hash), out var existing) && existing.Matches(parameters);
 
     internal void AddHash(StateCause? cause, string hash, ParameterValues parameters)
     {
-        if (_hashes.Count >= MaxEntries)
-            _hashes.Clear();
+        if (_parametersByHash.Count >= MaxEntries)
+            _parametersByHash.Clear();
 
-        _hashes[(cause?.Reason ?? "", hash)] = parameters;
+        _parametersByHash[(cause?.Reason ?? "", hash)] = parameters;
     }
 
     internal void AddModuleSettings(IEnumerable<string> names)

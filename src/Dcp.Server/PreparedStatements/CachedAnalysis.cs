@@ -3,7 +3,9 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.PreparedStatements;
 
-/// <summary>The analysis of a prepared text. They are read again only when the database's names have changed.</summary>
+/// <summary>
+/// The analysis of a prepared text. It is repeated only when the schema or the lexer rules have changed.
+/// </summary>
 /// <param name="parseRules">The client's rules when it prepared the text.</param>
 internal struct CachedAnalysis(LexerRules parseRules)
 {
@@ -14,7 +16,8 @@ internal struct CachedAnalysis(LexerRules parseRules)
     /// <summary>The most recent analysis.</summary>
     internal readonly SqlAnalysis Last => _analysis;
 
-    /// <param name="rules">The client's rules now. A server may have prepared the text by either.</param>
+    /// <param name="rules">The client's rules now. A server may have parsed the text with these or the original
+    /// rules.</param>
     internal SqlAnalysis Get(ReadOnlySpan<byte> body, LexerRules rules, SchemaEffects schema)
     {
         if (!ReferenceEquals(schema, _schema) || rules != _rules)
@@ -34,6 +37,7 @@ internal struct CachedAnalysis(LexerRules parseRules)
     internal void Set(in SqlAnalysis analysis, LexerRules rules, SchemaEffects schema) =>
         (_analysis, _rules, _schema) = (analysis, rules, schema);
 
-    private static bool DependsOn(ReadOnlySpan<byte> body, LexerRules change) =>
-        (change & (LexerRules.BackslashEscapes | LexerRules.Uncertain)) != 0 || (change != 0 && !Ascii.IsValid(body));
+    private static bool DependsOn(ReadOnlySpan<byte> body, LexerRules changedRules) =>
+        (changedRules & (LexerRules.BackslashEscapes | LexerRules.Uncertain)) != 0
+        || (changedRules != 0 && !Ascii.IsValid(body));
 }

@@ -33,7 +33,9 @@ internal sealed class ClientStatement(
     /// <summary>The number of the request that prepared it; null if another process received that.</summary>
     internal int? PreparedInRequest { get; init; }
 
-    /// <summary>A later request has tried to prepare the name again. It must fail again if it is retried.</summary>
+    /// <summary>
+    /// A later request has tried to prepare the same name. That request must fail again if it is retried.
+    /// </summary>
     internal bool IsDuplicated { get; set; }
 
     internal ParseDependencies Dependencies { get; set; }
@@ -61,10 +63,10 @@ internal sealed class ClientStatement(
     /// </summary>
     internal byte[]? BuildTypedBody()
     {
-        var types = Statement.Body.AsSpan().IndexOf((byte)0) + 1;
-        return ParameterTypes.Length == 0 || Statement.Body.AsSpan(types).SequenceEqual(ParameterTypes)
+        var typesOffset = Statement.Body.AsSpan().IndexOf((byte)0) + 1;
+        return ParameterTypes.Length == 0 || Statement.Body.AsSpan(typesOffset).SequenceEqual(ParameterTypes)
             ? null
-            : [.. Statement.Body.AsSpan(0, types), .. ParameterTypes];
+            : [.. Statement.Body.AsSpan(0, typesOffset), .. ParameterTypes];
     }
 
     /// <summary>

@@ -17,7 +17,7 @@ internal sealed class ClientStatements(long id)
     private const int MaxUnpooledLength = 16 * 1024;
 
     /// <summary>Approximate memory for a name in addition to its text, in bytes.</summary>
-    private const int Overhead = 128;
+    private const int OverheadBytes = 128;
 
     /// <summary>Created with the first name, as most clients never have one.</summary>
     private Dictionary<byte[], ClientStatement>? _byName;
@@ -25,10 +25,10 @@ internal sealed class ClientStatements(long id)
     /// <summary>The statement that was found last, because one request asks for it several times.</summary>
     private ClientStatement? _lastFound;
 
-    private byte[] _unnamed = [];
+    private byte[] _unnamedBuffer = [];
     private int _unnamedLength;
-    private bool _isRented;
-    private bool _mayBeRunLater;
+    private bool _isBufferRented;
+    private bool _mayRunUnnamedLater;
 
     /// <summary>The client's id, which servers use to recognize its unnamed statement.</summary>
     internal long Id { get; } = id;
@@ -36,7 +36,7 @@ internal sealed class ClientStatements(long id)
     internal int Count => _byName?.Count ?? 0;
 
     /// <summary>Size of all statements in bytes, as if none of them were shared.</summary>
-    internal long Size { get; private set; }
+    internal long SizeInBytes { get; private set; }
 
     /// <summary>The number of the present unnamed statement; 0 if there is none.</summary>
     internal long UnnamedVersion { get; private set; }
@@ -46,17 +46,17 @@ internal sealed class ClientStatements(long id)
     /// <summary>The <see cref="ResultShape"/> of the unnamed statement that the client knows.</summary>
     internal long UnnamedShape { get; set; }
 
-    /// <summary><see cref="Unnamed"/> has the present unnamed statement, so it can be prepared again.</summary>
+    /// <summary><see cref="UnnamedBody"/> has the present unnamed statement, so it can be prepared again.</summary>
     internal bool HasUnnamedBody { get; private set; }
 
     /// <summary>
     /// The unnamed statement is too long to be stored here, and the client did not run it in the same batch as its
     /// Parse. The client probably runs it with its next request, which has to reach the same server.
     /// </summary>
-    internal bool IsUnnamedOnlyOnServer => _mayBeRunLater && UnnamedVersion != 0 && !HasUnnamedBody;
+    internal bool IsUnnamedOnlyOnServer => _mayRunUnnamedLater && UnnamedVersion != 0 && !HasUnnamedBody;
 
     /// <summary>The part of Parse's body after the (empty) name.</summary>
-    internal ReadOnlySpan<byte> Unnamed => _unnamed.AsSpan(0, _unnamedLength);
+    internal ReadOnlySpan<byte> UnnamedBody => _unnamedBuffer.AsSpan(0, _unnamedLength);
 
     internal IReadOnlyCollection<ClientStatement> All => _byName?.Values ?? (IReadOnlyCollection<ClientStatement>)[];
 
@@ -89,7 +89,7 @@ internal sealed class ClientStatements(long id)
         _lastFound = null;
         _byName ??= new(StatementName.Comparer);
         if (_byName.TryAdd(statement.Name, statement))
-            Size += GetSize(statement);
+            SizeInBytes += GetSize(statement);
     }
 
     /// <summary>Removes a name, if it still belongs to this statement.</summary>
@@ -103,7 +103,7 @@ internal sealed class ClientStatements(long id)
             return;
         _lastFound = null;
         _byName.Remove(statement.Name);
-        Size -= GetSize(statement);
+        SizeInBytes -= GetSize(statement);
     }
 
     internal void Clear()
@@ -114,7 +114,7 @@ internal sealed class ClientStatements(long id)
             statement.IsDeallocated = true;
         _lastFound = null;
         _byName.Clear();
-        Size = 0;
+        SizeInBytes = 0;
     }
 
     /// <summary>Stores a new unnamed statement of the client.</summary>
@@ -123,13 +123,13 @@ internal sealed class ClientStatements(long id)
         SetUnnamedWithoutBody();
         if (body.Length > StatementLimits.MaxLength)
             return;
-        if (_unnamed.Length < body.Length)
+        if (_unnamedBuffer.Length < body.Length)
         {
-            _isRented = body.Length > MaxUnpooledLength;
-            _unnamed = _isRented ? ArrayPool<byte>.Shared.Rent(body.Length) : new byte[body.Length];
+            _isBufferRented = body.Length > MaxUnpooledLength;
+            _unnamedBuffer = _isBufferRented ? ArrayPool<byte>.Shared.Rent(body.Length) : new byte[body.Length];
         }
 
-        body.CopyTo(_unnamed);
+        body.CopyTo(_unnamedBuffer);
         _unnamedLength = body.Length;
         HasUnnamedBody = true;
     }
@@ -139,12 +139,12 @@ internal sealed class ClientStatements(long id)
     {
         UnnamedVersion = ++_lastVersion;
         UnnamedShape = ResultShape.Unknown;
-        _mayBeRunLater = true;
+        _mayRunUnnamedLater = true;
         ReleaseUnnamedBody();
     }
 
     /// <summary>Records that the unnamed statement runs in the batch that prepares it, as usual.</summary>
-    internal void MarkUnnamedUsedInBatch() => _mayBeRunLater = false;
+    internal void MarkUnnamedUsedInBatch() => _mayRunUnnamedLater = false;
 
     /// <summary>Forgets the unnamed statement of this version, which has failed.</summary>
     internal void ClearUnnamed(long version)
@@ -162,13 +162,13 @@ internal sealed class ClientStatements(long id)
     private void ReleaseUnnamedBody()
     {
         HasUnnamedBody = false;
-        if (!_isRented)
+        if (!_isBufferRented)
             return;
-        _unnamed.AsSpan(0, _unnamedLength).Clear();
-        ArrayPool<byte>.Shared.Return(_unnamed);
-        _unnamed = [];
-        _isRented = false;
+        _unnamedBuffer.AsSpan(0, _unnamedLength).Clear();
+        ArrayPool<byte>.Shared.Return(_unnamedBuffer);
+        _unnamedBuffer = [];
+        _isBufferRented = false;
     }
 
-    private static int GetSize(ClientStatement statement) => statement.Name.Length + statement.Length + Overhead;
+    private static int GetSize(ClientStatement statement) => statement.Name.Length + statement.Length + OverheadBytes;
 }

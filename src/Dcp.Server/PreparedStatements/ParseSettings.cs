@@ -24,7 +24,7 @@ internal sealed class ParseSettings
     private static readonly uint s_nullsMask = GetMask(SettingNames.NullSettings);
     private static readonly uint s_literalsMask = GetMask(SettingNames.LiteralSettings);
 
-    /// <summary>PostgreSQL applies these once. It applies the others at each analysis of the statement.</summary>
+    /// <summary>The settings that PostgreSQL applies only at the first parse. Others apply at each analysis.</summary>
     private static readonly uint s_lexicalMask = GetMask(
         SettingNames.Encoding,
         SettingNames.StandardStrings,
@@ -58,7 +58,7 @@ internal sealed class ParseSettings
         return values is null ? this : new ParseSettings(values);
     }
 
-    /// <summary>The settings with another value.</summary>
+    /// <summary>The mask of the settings whose values differ.</summary>
     internal uint GetDifferenceMask(ParseSettings other)
     {
         var mask = 0U;

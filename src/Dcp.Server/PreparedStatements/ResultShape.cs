@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Dcp.Server.PreparedStatements;
 
 /// <summary>
-/// A number for the columns and parameters of a statement, from their names and types. A driver asks for them once and
-/// reads all results accordingly, so no server may answer with others.
+/// A hash of the names and types of a statement's columns and parameters. A driver describes a statement once and
+/// decodes all results accordingly, so the shape must be the same on every server.
 /// </summary>
 internal static class ResultShape
 {
@@ -27,7 +27,7 @@ internal static class ResultShape
     internal static long FromParameters(ReadOnlySpan<byte> parameters) =>
         parameters.IsEmpty ? TooLong : Add(NoResult, parameters);
 
-    /// <param name="shape">The number for the parameters.</param>
+    /// <param name="shape">The hash of the parameters.</param>
     /// <param name="columns">The body of RowDescription. The columns' tables are ignored.</param>
     internal static long WithColumns(long shape, ReadOnlySpan<byte> columns)
     {
@@ -36,13 +36,13 @@ internal static class ResultShape
         var rest = columns[sizeof(short)..];
         while (!rest.IsEmpty)
         {
-            var name = rest.IndexOf((byte)0) + 1;
-            if (name == 0 || rest.Length < name + BytesAfterName)
+            var nameLength = rest.IndexOf((byte)0) + 1;
+            if (nameLength == 0 || rest.Length < nameLength + BytesAfterName)
                 return TooLong;
-            var type = BinaryPrimitives.ReadInt32BigEndian(rest[(name + 6)..]);
-            var modifier = BinaryPrimitives.ReadInt32BigEndian(rest[(name + 12)..]);
-            shape = Mix(Mix(Add(shape, rest[..name]), type), modifier);
-            rest = rest[(name + BytesAfterName)..];
+            var type = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 6)..]);
+            var modifier = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 12)..]);
+            shape = Mix(Mix(Add(shape, rest[..nameLength]), type), modifier);
+            rest = rest[(nameLength + BytesAfterName)..];
         }
 
         return shape;
@@ -50,8 +50,8 @@ internal static class ResultShape
 
     private static long Add(long shape, ReadOnlySpan<byte> bytes)
     {
-        foreach (var part in bytes)
-            shape = Mix(shape, part);
+        foreach (var value in bytes)
+            shape = Mix(shape, value);
         return shape;
     }
 

@@ -16,6 +16,8 @@ internal sealed class ServerStatement(Statement statement, long parsedAt, long e
     /// <summary>The body of the server's ParameterDescription, as on the wire; empty if it is unknown.</summary>
     internal byte[] ParameterTypes { get; set; } = [];
 
-    /// <summary>The copy is in doubt once its server's <see cref="ServerStatements"/> has another epoch.</summary>
+    /// <summary>
+    /// The copy is invalidated once the epoch of its server's <see cref="ServerStatements"/> differs from this one.
+    /// </summary>
     internal long Epoch => epoch;
 }

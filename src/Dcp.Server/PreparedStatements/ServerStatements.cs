@@ -4,8 +4,8 @@ namespace Dcp.Server.PreparedStatements;
 
 /// <summary>
 /// The prepared statements of a server in order of use, and the owner of its unnamed statement. Like
-/// <see cref="ClientStatements"/>, this type is ahead of the server. For the server's reactor; <see cref="Count"/> for
-/// any thread.
+/// <see cref="ClientStatements"/>, this type is updated when a request is sent. For the server's reactor; <see
+/// cref="Count"/> for any thread.
 /// </summary>
 internal sealed class ServerStatements
 {
@@ -14,7 +14,9 @@ internal sealed class ServerStatements
 
     private readonly Dictionary<Statement, LinkedListNode<ServerStatement>> _nodes = [];
 
-    /// <summary>Copies in doubt come first. The server may not have them, so they are closed and never used.</summary>
+    /// <summary>
+    /// Invalidated copies come first. The server may not have them, so they are closed and never used.
+    /// </summary>
     private readonly LinkedList<ServerStatement> _lru = new();
     private long _epoch;
     private long _unnamedOwnerId;
@@ -44,7 +46,7 @@ internal sealed class ServerStatements
         _nodes.TryGetValue(statement, out var node) && !IsInvalidated(node.Value) ? node.Value : null;
 
     /// <summary>The clients' statement that the server parsed first; null if it has none.</summary>
-    internal Statement? Oldest =>
+    internal Statement? FirstParsed =>
         _lru.Where(copy => copy.ParsedAt > 0 && !IsInvalidated(copy)).MinBy(copy => copy.ParsedAt)?.Statement;
 
     /// <summary>Records a Parse. The caller has closed the statements of <see cref="TryEvict"/> before it.</summary>
@@ -64,7 +66,7 @@ internal sealed class ServerStatements
     }
 
     /// <summary>
-    /// Removes a statement that is in doubt, or the least recently used one if there are at least
+    /// Removes an invalidated statement, or the least recently used one if there are at least
     /// <paramref name="limit"/>.
     /// </summary>
     internal bool TryEvict(int limit, [NotNullWhen(true)] out Statement? evicted)

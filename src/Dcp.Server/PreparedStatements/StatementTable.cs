@@ -4,7 +4,7 @@ namespace Dcp.Server.PreparedStatements;
 
 /// <summary>
 /// Finds the shared <see cref="Statement"/> for a text. The table has only weak references. A statement that no client
-/// and no server uses is collected, and its place is freed when the table would otherwise grow. Any thread.
+/// and no server uses is collected, and its slot is freed when the table would otherwise grow. Any thread.
 /// </summary>
 internal sealed class StatementTable
 {
@@ -17,7 +17,7 @@ internal sealed class StatementTable
     private int _count;
     private int _sweepThreshold = InitialSweepThreshold;
 
-    /// <summary>The number of statements in the table, including collected ones whose place is not free yet.</summary>
+    /// <summary>The number of statements in the table, including collected ones whose slot is not free yet.</summary>
     internal int Count
     {
         get
@@ -72,12 +72,12 @@ internal sealed class StatementTable
         }
     }
 
-    /// <summary>Frees the places of statements that are collected, or that no client gets any more.</summary>
+    /// <summary>Frees the slots of statements that are collected, retired or from an older schema version.</summary>
     internal void Sweep()
     {
         lock (_lock)
         {
-            var live = 0;
+            var liveCount = 0;
             foreach (var hash in _slots.Keys.ToArray())
             {
                 Slot? kept = null;
@@ -90,7 +90,7 @@ internal sealed class StatementTable
                     )
                         continue;
                     kept = new Slot(slot.Statement, kept);
-                    live++;
+                    liveCount++;
                 }
 
                 if (kept is null)
@@ -99,8 +99,8 @@ internal sealed class StatementTable
                     _slots[hash] = kept;
             }
 
-            _count = live;
-            _sweepThreshold = Math.Max(InitialSweepThreshold, 2 * live);
+            _count = liveCount;
+            _sweepThreshold = Math.Max(InitialSweepThreshold, 2 * liveCount);
         }
     }
 

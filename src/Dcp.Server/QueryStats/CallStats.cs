@@ -13,7 +13,7 @@ internal record struct CallStats
     internal long WaitTime;
     internal long DatabaseTime;
 
-    /// <summary>Time for which answers waited for their clients.</summary>
+    /// <summary>Time spent waiting for clients to receive the responses.</summary>
     internal long SendTime;
 
     /// <summary>The longest call, with all three parts.</summary>

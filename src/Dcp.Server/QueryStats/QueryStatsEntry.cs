@@ -5,7 +5,7 @@ namespace Dcp.Server.QueryStats;
 /// <summary>The calls of one statement within the last hour. Belongs to <see cref="QueryStatsTable"/>.</summary>
 internal sealed class QueryStatsEntry(StatementOwner owner, StoredFingerprint fingerprint)
 {
-    /// <summary>The hour is counted in so many parts. When one begins, the oldest one is forgotten.</summary>
+    /// <summary>The number of time buckets in the hour. A new bucket replaces the oldest.</summary>
     internal const int BucketCount = 12;
 
     private (long Bucket, CallStats Stats)[] _buckets = new (long, CallStats)[BucketCount];
@@ -15,9 +15,9 @@ internal sealed class QueryStatsEntry(StatementOwner owner, StoredFingerprint fi
     internal StoredFingerprint Fingerprint => fingerprint;
 
     /// <summary>The statement has not been evicted.</summary>
-    internal bool IsListed => _buckets.Length > 0;
+    internal bool IsInTable => _buckets.Length > 0;
 
-    /// <param name="bucket">Number of the present part since any beginning.</param>
+    /// <param name="bucket">The absolute number of the time bucket.</param>
     internal void Add(long bucket, in CallStats stats)
     {
         ref var slot = ref _buckets[bucket % BucketCount];
@@ -28,22 +28,22 @@ internal sealed class QueryStatsEntry(StatementOwner owner, StoredFingerprint fi
     }
 
     /// <summary>
-    /// Evicts the entry: the calls count for other statements from now on. Clients may still know this one for a while.
+    /// Evicts the entry, and adds its calls to the catch-all entry. Clients may still refer to it for a while.
     /// </summary>
-    internal void MergeInto(QueryStatsEntry others)
+    internal void MergeInto(QueryStatsEntry othersEntry)
     {
         foreach (var (bucket, stats) in _buckets)
-            others.Add(bucket, stats);
+            othersEntry.Add(bucket, stats);
         _buckets = [];
     }
 
     /// <summary>The sum of the last hour.</summary>
-    internal CallStats Sum(long bucket)
+    internal CallStats Sum(long currentBucket)
     {
         CallStats sum = default;
         foreach (ref readonly var slot in _buckets.AsSpan())
         {
-            if (slot.Bucket > bucket - BucketCount)
+            if (slot.Bucket > currentBucket - BucketCount)
                 sum.Add(slot.Stats);
         }
 

@@ -4,7 +4,7 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.QueryStats;
 
 /// <summary>Finds a <see cref="QueryStatsEntry"/> without creating an object.</summary>
-/// <param name="hash"><see cref="StoredFingerprint.ComputeHash"/> the shape.</param>
+/// <param name="hash">The result of <see cref="StoredFingerprint.ComputeHash"/>.</param>
 internal readonly ref struct QueryStatsKey(StatementOwner owner, ReadOnlySpan<byte> fingerprint, int hash)
 {
     internal static IEqualityComparer<QueryStatsEntry> Comparer { get; } = new EntryComparer();

@@ -13,7 +13,7 @@ internal sealed class QueryStatsTable
     /// <summary>Limit of fingerprints.</summary>
     internal const int MaxEntries = 500;
 
-    /// <summary>Fingerprints that are evicted at a time, so that they are seldom compared.</summary>
+    /// <summary>The number of entries evicted at once, so that sorting them is rare.</summary>
     private const int EvictionBatchSize = MaxEntries / 4;
 
     private static readonly TimeSpan s_window = TimeSpan.FromHours(1);
@@ -22,8 +22,8 @@ internal sealed class QueryStatsTable
     private readonly long _ticksPerBucket;
     private readonly HashSet<QueryStatsEntry> _entries = new(QueryStatsKey.Comparer);
     private readonly HashSet<QueryStatsEntry>.AlternateLookup<QueryStatsKey> _byKey;
-    private readonly QueryStatsEntry _others = new(new StatementOwner("", ""), StoredFingerprint.Others);
-    private readonly RecentSqlCache _recent = new();
+    private readonly QueryStatsEntry _othersEntry = new(new StatementOwner("", ""), StoredFingerprint.Others);
+    private readonly RecentSqlCache _recentSql = new();
     private readonly byte[] _fingerprintBuffer = new byte[QueryFingerprint.MaxLength];
 
     internal QueryStatsTable(Reactor reactor)
@@ -38,14 +38,14 @@ internal sealed class QueryStatsTable
     /// <summary>The statement with this text, of which only the beginning may have arrived.</summary>
     internal QueryStatsEntry GetOrAdd(StatementOwner owner, ReadOnlySpan<byte> sql)
     {
-        if (_recent.Find(owner, sql) is { } recent)
+        if (_recentSql.Find(owner, sql) is { } recent)
             return recent;
         var fingerprint = QueryFingerprint.WritePrefix(sql, _fingerprintBuffer);
         QueryStatsKey key = new(owner, fingerprint, StoredFingerprint.ComputeHash(fingerprint));
         if (!_byKey.TryGetValue(key, out var entry))
             entry = Add(key.Create());
         if (!entry.Fingerprint.MayHavePassword)
-            _recent.Add(sql, entry);
+            _recentSql.Add(sql, entry);
         return entry;
     }
 
@@ -57,7 +57,7 @@ internal sealed class QueryStatsTable
 
     /// <summary>Counts calls that are over.</summary>
     internal void Add(QueryStatsEntry entry, in CallStats stats) =>
-        (entry.IsListed ? entry : GetOrAdd(entry.Owner, entry.Fingerprint)).Add(CurrentBucket, stats);
+        (entry.IsInTable ? entry : GetOrAdd(entry.Owner, entry.Fingerprint)).Add(CurrentBucket, stats);
 
     /// <summary>The sums of the last hour. Statements that are not listed come last, without an owner.</summary>
     internal List<(StatementOwner? Owner, StoredFingerprint Fingerprint, CallStats Stats)> GetSnapshot()
@@ -69,7 +69,7 @@ internal sealed class QueryStatsTable
             let sum = entry.Sum(bucket)
             where sum != default
             select ((StatementOwner?)entry.Owner, entry.Fingerprint, sum),
-            (null, StoredFingerprint.Others, _others.Sum(bucket)),
+            (null, StoredFingerprint.Others, _othersEntry.Sum(bucket)),
         ];
     }
 
@@ -89,7 +89,7 @@ internal sealed class QueryStatsTable
         )
         {
             _entries.Remove(evicted);
-            evicted.MergeInto(_others);
+            evicted.MergeInto(_othersEntry);
         }
     }
 }

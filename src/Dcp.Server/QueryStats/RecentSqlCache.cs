@@ -4,7 +4,7 @@ using System.Numerics;
 namespace Dcp.Server.QueryStats;
 
 /// <summary>
-/// Texts that came lately, with their statements. A text that comes again, as most do, only has to be compared. A new
+/// Maps recent SQL texts to their statistics entries, so that a repeated text is not fingerprinted again. A new
 /// text takes the place of an old one. For one reactor.
 /// </summary>
 internal sealed class RecentSqlCache
@@ -22,7 +22,7 @@ internal sealed class RecentSqlCache
             return null;
         ref readonly var slot = ref GetSlot(sql);
         return
-            slot.Entry is { IsListed: true } entry
+            slot.Entry is { IsInTable: true } entry
             && sql.SequenceEqual(slot.Text.AsSpan(0, slot.Length))
             && entry.Owner.Matches(owner)
             ? entry
@@ -41,7 +41,7 @@ internal sealed class RecentSqlCache
         slot.Entry = entry;
     }
 
-    /// <summary>Values are often at the end of a text, so its end does not count.</summary>
+    /// <summary>The hash ignores the end of the text, where literal values often are.</summary>
     private ref CacheSlot GetSlot(ReadOnlySpan<byte> sql)
     {
         var mixed =

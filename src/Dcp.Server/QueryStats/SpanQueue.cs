@@ -12,14 +12,14 @@ internal sealed class SpanQueue
 
     private readonly ConcurrentQueue<StatementSpan> _queue = new();
     private int _count;
-    private long _sent;
-    private long _dropped;
+    private long _sentCount;
+    private long _droppedCount;
 
     /// <summary>Spans that the receiver has taken.</summary>
-    internal long SentCount => Volatile.Read(ref _sent);
+    internal long SentCount => Volatile.Read(ref _sentCount);
 
-    /// <summary>Spans that it did not get.</summary>
-    internal long DroppedCount => Volatile.Read(ref _dropped);
+    /// <summary>Spans that were dropped or could not be sent.</summary>
+    internal long DroppedCount => Volatile.Read(ref _droppedCount);
 
     internal void Add(StatementSpan span)
     {
@@ -30,7 +30,7 @@ internal sealed class SpanQueue
         }
 
         Interlocked.Decrement(ref _count);
-        Interlocked.Increment(ref _dropped);
+        Interlocked.Increment(ref _droppedCount);
     }
 
     /// <summary>Removes the oldest spans.</summary>
@@ -44,6 +44,6 @@ internal sealed class SpanQueue
     }
 
     /// <summary>Counts spans that were taken from the queue.</summary>
-    internal void RecordOutcome(int spans, bool isSent) =>
-        Interlocked.Add(ref isSent ? ref _sent : ref _dropped, spans);
+    internal void RecordOutcome(int spanCount, bool isSent) =>
+        Interlocked.Add(ref isSent ? ref _sentCount : ref _droppedCount, spanCount);
 }

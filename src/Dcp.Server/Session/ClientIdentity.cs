@@ -17,7 +17,7 @@ internal sealed record ClientIdentity
     internal bool LacksProxyHeader { get; init; }
 
     /// <summary>The client's encryption, as in SHOW CLIENTS; empty without TLS.</summary>
-    internal string Tls { get; init; } = "";
+    internal string TlsDescription { get; init; } = "";
 
     /// <summary>The startup parameters other than user and database.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> StartupParameters { get; init; } = [];
@@ -30,18 +30,18 @@ internal sealed record ClientIdentity
     internal ReplicationMode Replication { get; init; } = ReplicationMode.None;
 
     /// <summary>The client speaks protocol 3.2, which has longer cancel keys.</summary>
-    internal bool HasLongKey { get; init; }
+    internal bool HasLongCancelKey { get; init; }
 
     /// <summary>The keys from the client's SCRAM login, which can open a server that has the same secret.</summary>
-    internal ScramKeys? Keys { get; init; }
+    internal ScramKeys? ScramKeys { get; init; }
 
     /// <summary>The name in its certificate that allowed the login; null: another method did.</summary>
     internal string? CertificateName { get; init; }
 
-    /// <summary>Its name for the database's row-level security; null: none was needed yet.</summary>
+    /// <summary>The client's signed identity for row-level security; null: none was needed yet.</summary>
     internal SignedIdentity? SignedIdentity { get; init; }
 
-    /// <summary>The principal that its Kerberos ticket has shown, as <c>NAME@REALM</c>; null: it showed none.</summary>
+    /// <summary>The principal in the client's Kerberos ticket, as <c>NAME@REALM</c>; null without a ticket.</summary>
     internal string? Principal { get; init; }
 
     /// <summary>The password that an outside service has accepted (ldap, pam).</summary>

@@ -16,7 +16,7 @@ internal sealed partial class ClientSession
     internal bool HasDisconnected => !IsStopped && !_hasFailed;
 
     /// <summary>
-    /// The client's server may have prepared statements that no other client may meet: under the client's own names, or
+    /// The client's server may have prepared statements that no other client may use: under the client's own names, or
     /// for tables that a rollback removes. Set at the end of the session, before the lease forgets them.
     /// </summary>
     internal bool TaintsServer { get; private set; }
@@ -36,7 +36,7 @@ internal sealed partial class ClientSession
     /// </summary>
     internal void Stop(StopRequest request)
     {
-        if (Interlocked.CompareExchange(ref _stop, request, null) is not null)
+        if (Interlocked.CompareExchange(ref _stopRequest, request, null) is not null)
             return;
         if (Reactor.IsCurrent)
             Signal.Set();
@@ -50,8 +50,8 @@ internal sealed partial class ClientSession
         if (State == ClientState.Waiting && !stop.HasCause)
         {
             stop = QueueTimeouts.AddErrorDetail(this, stop);
-            if (Pool?.Database is { Outage.HostErrors: { } hosts } database)
-                stop = stop.WithDetail(Outage.CreateError(database.Name, hosts).Message);
+            if (Pool?.Database is { Outage.HostErrors: { } hostErrors } database)
+                stop = stop.WithDetail(Outage.CreateError(database.Name, hostErrors).Message);
         }
 
         Stop(stop);
@@ -82,7 +82,7 @@ internal sealed partial class ClientSession
         _isErrorSent = ToClient.CanInsertMessage;
         Host.Log.ClientError(LogName, error.Message);
         if (State == ClientState.Login && Pool is null)
-            Host.Pools.FailedLogins.RecordClientRejection(LogName, error);
+            Host.Pools.LoginFailureReporter.RecordClientRejection(LogName, error);
         return false;
     }
 

@@ -16,7 +16,7 @@ internal sealed partial class ClientSession
 
     /// <summary>The rules by which the database reads the client's next text.</summary>
     internal LexerRules LexerRules =>
-        StateTracker is { MayChangeRules: true } && Lease.Server is { Replies.IsBusy: true }
+        StateTracker is { MayChangeLexerRules: true } && Lease.Server is { Replies.IsBusy: true }
             ? Reported.Rules | LexerRules.Uncertain
             : Reported.Rules;
 

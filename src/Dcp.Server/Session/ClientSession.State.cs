@@ -26,7 +26,7 @@ internal sealed partial class ClientSession
     internal void BecomeIdle()
     {
         State = ClientState.Idle;
-        var mayNeedDisconnect = !Host.Draining.IsEmpty || ToClient.SawPrimaryDemoted;
+        var mayNeedDisconnect = !Host.DrainingAddresses.IsEmpty || ToClient.SawPrimaryDemoted;
         if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stop)
             Stop(stop);
         BeginActivity(Lease.LostTransaction is null ? Activity.Idle : Activity.InTransaction);

@@ -17,7 +17,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// <summary>Longest message that PostgreSQL accepts, in bytes.</summary>
     private const int MaxMessageLength = 0x3FFFFFFF - 1;
 
-    private StopRequest? _stop;
+    private StopRequest? _stopRequest;
     private bool _isErrorSent;
     private SessionStateTracker? _stateTracker;
     private ClientRequest? _request;
@@ -119,7 +119,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         get
         {
             if (
-                _stop is not null
+                _stopRequest is not null
                 || Lease.IsIntercepting
                 || !Host.Pools.CanTransfer(Connection)
                 || Connection.UnsentBytes > 0
@@ -142,8 +142,8 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     }
 
     /// <summary>
-    /// All data from and to the client has been passed on. Clients in login and the console's clients do not count, and
-    /// are always quiet.
+    /// All data from and to the client has been passed on. Clients in login and the console's clients always count as
+    /// flushed.
     /// </summary>
     internal bool IsFlushed =>
         State is ClientState.Login
@@ -172,7 +172,8 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal StatementRelay? Statements { get; private set; }
 
     /// <summary>
-    /// The same; null until the client has prepared a statement, or changed a setting within a transaction.
+    /// The same object as <see cref="Statements"/>, but null until the client has prepared a statement, or changed a
+    /// setting within a transaction.
     /// </summary>
     internal StatementRelay? ActiveStatements { get; set; }
 
@@ -193,7 +194,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// <summary>The state that the client leaves in its session; null if it is not tracked.</summary>
     internal SessionStateTracker? StateTracker => _stateTracker ?? CreateStateTracker();
 
-    /// <summary>Runs requests again; null before the first one that may need it.</summary>
+    /// <summary>Retries requests; null before the first one that may need it.</summary>
     internal RequestRetry? Retry => _retry;
 
     /// <summary>Creates <see cref="Retry"/> if needed.</summary>
@@ -228,10 +229,10 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// </summary>
     internal Activity Activity { get; private set; }
 
-    internal long ActiveSince { get; private set; }
+    internal long ActivityStartedAt { get; private set; }
 
     /// <summary>The session has been asked to end.</summary>
-    internal bool IsStopped => _stop is not null;
+    internal bool IsStopped => _stopRequest is not null;
 
     /// <summary>The reason why the session ends. Only the first one is kept.</summary>
     internal CloseReason? CloseReason { get; private set; }
@@ -275,7 +276,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     }
 
     /// <summary>Records what the client does from now on, for its time limit.</summary>
-    internal void BeginActivity(Activity activity) => (Activity, ActiveSince) = (activity, Reactor.Now);
+    internal void BeginActivity(Activity activity) => (Activity, ActivityStartedAt) = (activity, Reactor.Now);
 
     /// <summary>Waits for the next event. False if the session has ended; the reason is then set.</summary>
     internal async ValueTask<bool> WaitForEventAsync()
@@ -287,7 +288,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// <summary>The session was stopped, or the client has disconnected. Sets the reason.</summary>
     internal bool TryFinish()
     {
-        if (_stop is { } stop)
+        if (_stopRequest is { } stop)
         {
             if (stop.Error is { } error)
                 Fail(error, stop.Reason);

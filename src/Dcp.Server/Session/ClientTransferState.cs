@@ -12,7 +12,9 @@ namespace Dcp.Server.Session;
 /// <summary>A client that another process accepted, as described to the process that takes it over.</summary>
 internal sealed record ClientTransferState
 {
-    /// <summary>Its address, which a load balancer may have sent; null: that of the socket's peer.</summary>
+    /// <summary>
+    /// The client's address, which a load balancer may have sent; null to use the socket's peer address.
+    /// </summary>
     internal IPEndPoint? Address { get; init; }
 
     /// <inheritdoc cref="ClientIdentity.CertificateName"/>
@@ -30,7 +32,7 @@ internal sealed record ClientTransferState
     internal required ParameterValues Parameters { get; init; }
 
     /// <summary>
-    /// The names of the parameters that the client has chosen; null if the other process does not tell.
+    /// The names of the parameters that the client has chosen; null if the other process does not send them.
     /// </summary>
     internal IReadOnlyList<string>? OverrideNames { get; init; }
 
@@ -82,10 +84,10 @@ internal sealed record ClientTransferState
         Func<ClientSession, ServerConnection?> createServer
     )
     {
-        if (host.Registry.Find(Database) is not { } database)
+        if (host.Registry.FindOrCreate(Database) is not { } database)
         {
-            if (serverDescriptor is { } unused)
-                DescriptorChannel.Close(unused);
+            if (serverDescriptor is { } descriptor)
+                DescriptorChannel.Close(descriptor);
             BackendMessages.WriteErrorResponse(
                 connection,
                 ErrorFields.Fatal(SqlState.InvalidCatalogName, $"no such database: {Database}")
@@ -106,10 +108,10 @@ internal sealed record ClientTransferState
             Database = Database,
             User = User,
             StartupParameters = StartupParameters,
-            Keys = Keys,
+            ScramKeys = Keys,
             CertificateName = CertificateName,
             Principal = Principal,
-            Tls = TlsNames.Describe(connection),
+            TlsDescription = TlsNames.Describe(connection),
         };
         session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
         PoolAssigner.Assign(session, database);

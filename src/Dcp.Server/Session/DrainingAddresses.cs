@@ -12,21 +12,22 @@ internal sealed class DrainingAddresses
 {
     private readonly Lock _lock = new();
 
-    /// <summary>Null if it would be empty, which each transaction asks.</summary>
-    private ImmutableDictionary<IPAddress, bool>? _addresses;
+    /// <summary>Null instead of empty, so that the check in every transaction is cheap.</summary>
+    private ImmutableDictionary<IPAddress, bool>? _holdsNewClientsByAddress;
 
     /// <summary>No address is being drained. In this usual case, connections need not be checked.</summary>
-    internal bool IsEmpty => Volatile.Read(ref _addresses) is null;
+    internal bool IsEmpty => Volatile.Read(ref _holdsNewClientsByAddress) is null;
 
-    internal bool Contains(EndPoint? local) => Find(local) is not null;
+    internal bool Contains(EndPoint? localEndPoint) => Find(localEndPoint) is not null;
 
     /// <summary>New clients of this address have to wait.</summary>
-    internal bool ShouldHoldNewClients(EndPoint? local) => Find(local) is true;
+    internal bool ShouldHoldNewClients(EndPoint? localEndPoint) => Find(localEndPoint) is true;
 
-    internal static bool Matches(EndPoint? local, IPAddress address) =>
-        local is IPEndPoint ip && Normalize(ip.Address).Equals(address);
+    internal static bool Matches(EndPoint? localEndPoint, IPAddress address) =>
+        localEndPoint is IPEndPoint ip && Normalize(ip.Address).Equals(address);
 
-    internal bool IsDraining(IPAddress address) => Volatile.Read(ref _addresses)?.ContainsKey(address) == true;
+    internal bool IsDraining(IPAddress address) =>
+        Volatile.Read(ref _holdsNewClientsByAddress)?.ContainsKey(address) == true;
 
     /// <summary>Begins to drain an address.</summary>
     internal void Begin(IPAddress address) => Update(addresses => addresses.SetItem(address, true));
@@ -44,14 +45,17 @@ internal sealed class DrainingAddresses
     {
         lock (_lock)
         {
-            var changed = update(_addresses ?? ImmutableDictionary<IPAddress, bool>.Empty);
-            Volatile.Write(ref _addresses, changed.IsEmpty ? null : changed);
+            var changed = update(_holdsNewClientsByAddress ?? ImmutableDictionary<IPAddress, bool>.Empty);
+            Volatile.Write(ref _holdsNewClientsByAddress, changed.IsEmpty ? null : changed);
         }
     }
 
-    private bool? Find(EndPoint? local)
+    private bool? Find(EndPoint? localEndPoint)
     {
-        if (Volatile.Read(ref _addresses) is not { } all || local is not IPEndPoint { Address: var address })
+        if (
+            Volatile.Read(ref _holdsNewClientsByAddress) is not { } all
+            || localEndPoint is not IPEndPoint { Address: var address }
+        )
             return null;
         return all.TryGetValue(Normalize(address), out var holdsNewClients) ? holdsNewClients : null;
     }

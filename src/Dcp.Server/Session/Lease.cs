@@ -21,18 +21,18 @@ internal sealed class Lease(ClientSession session)
     internal const int MaxLostServers = 5;
 
     /// <summary>
-    /// The same for servers that earlier clients have made useless for it, which a whole pool may be.
+    /// The limit for servers that earlier clients have made unusable for this one. A whole pool may be affected.
     /// </summary>
     private const int MaxTaintedServers = 100;
 
     /// <summary>
-    /// A server that was idle for this part of a second may have ended unnoticed. A server in steady use is not
+    /// A server that was idle for one second divided by this may have ended unnoticed. A server in steady use is not
     /// checked, because that needs one more response.
     /// </summary>
     private const int IdleThresholdDivisor = 100;
 
     /// <summary>
-    /// The same for a server that comes straight from its last client. Its time since the last request is mostly the
+    /// The divisor for a server that comes straight from its last client. Its time since the last request is mostly the
     /// round trip, and in a full pool the check would cost a remote database's clients another one.
     /// </summary>
     private const int HandoffIdleThresholdDivisor = 4;
@@ -46,7 +46,8 @@ internal sealed class Lease(ClientSession session)
         Unused,
 
         /// <summary>
-        /// The same after it was idle, so it may have ended unnoticed (idle_session_timeout, a restart).
+        /// The server is unused in this lease and was idle before, so it may have ended unnoticed
+        /// (idle_session_timeout, a restart).
         /// </summary>
         UnusedAfterIdle,
     }
@@ -54,12 +55,12 @@ internal sealed class Lease(ClientSession session)
     private long _queryStartedAt;
     private long _queryRequestedAt;
     private int _repeatedRequest = -1;
-    private ServerUse _use;
+    private ServerUse _serverUse;
     private bool _hasFailedSinceSync;
     private bool _isQueryRunning;
     private PrependedSync? _prependedSync;
 
-    /// <summary>The place of the client's latest numbers from sequences.</summary>
+    /// <summary>Tracks which server has the client's latest sequence values.</summary>
     internal SequenceIsolation Sequences;
 
     /// <summary>Decides whether the running statements may be canceled if the client disconnects.</summary>
@@ -100,10 +101,10 @@ internal sealed class Lease(ClientSession session)
     internal bool IsIntercepting => Path == RequestPath.Intercept;
 
     /// <inheritdoc cref="ServerUse.Unused"/>
-    internal bool IsUnused => _use != ServerUse.Used;
+    internal bool IsUnused => _serverUse != ServerUse.Used;
 
     /// <inheritdoc cref="ServerUse.UnusedAfterIdle"/>
-    internal bool NeedsLivenessProbe => _use == ServerUse.UnusedAfterIdle;
+    internal bool NeedsLivenessProbe => _serverUse == ServerUse.UnusedAfterIdle;
 
     /// <summary>
     /// The statements before the lease's first request, until they are answered; otherwise null.
@@ -116,7 +117,9 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal ParameterValues? ParametersBeforeSync { get; private set; }
 
-    /// <summary>The client's next request has to wait until the present one is answered, with all around it.</summary>
+    /// <summary>
+    /// The client's next request has to wait until the present one and dcp's statements around it are answered.
+    /// </summary>
     internal bool BlocksNextRequest =>
         PrependedSync is { IsSent: true, SentBytes: > 0 }
         || Probes.HasAny
@@ -180,11 +183,13 @@ internal sealed class Lease(ClientSession session)
                 ? HandoffIdleThresholdDivisor
                 : IdleThresholdDivisor;
         var wasIdle = (StartedAt - server.QuietSince) * divisor >= session.Reactor.Clock.TimestampFrequency;
-        _use = wasIdle ? ServerUse.UnusedAfterIdle : ServerUse.Unused;
+        _serverUse = wasIdle ? ServerUse.UnusedAfterIdle : ServerUse.Unused;
         server.HasServed = true;
     }
 
-    /// <summary>Changes between the relay and one of the two other paths, which run one request at a time.</summary>
+    /// <summary>
+    /// Switches between the relay and the fast or intercepting path, which run one request at a time.
+    /// </summary>
     internal void ChangePath(RequestPath path)
     {
         if (path != RequestPath.Relay && (Path != RequestPath.Relay || Server is null))
@@ -221,12 +226,12 @@ internal sealed class Lease(ClientSession session)
     internal void OnMigrationFailed() => CanMigrate = false;
 
     /// <summary>Records a prepended sync that shares the transaction of the client's request.</summary>
-    internal void ShareTransaction(ParameterValues before) => ParametersBeforeSync = before;
+    internal void ShareTransaction(ParameterValues previousOverrides) => ParametersBeforeSync = previousOverrides;
 
     internal void OnRequestFailed() => _hasFailedSinceSync |= ParametersBeforeSync is not null;
 
     /// <summary>Records that the server has answered one of dcp's own queries.</summary>
-    internal void MarkUsed() => _use = ServerUse.Used;
+    internal void MarkUsed() => _serverUse = ServerUse.Used;
 
     /// <summary>
     /// Gives the server back. If the client may have left state there, the server is reset before its next client. A
@@ -247,7 +252,7 @@ internal sealed class Lease(ClientSession session)
         if (Probes.Pipelined is not null)
             CancelPipelined(server);
 
-        if (server.DedicatedStartup is not null)
+        if (server.DedicatedStartupParameters is not null)
             Discard(CloseReason.ClientLeft);
         else if (isMidMessage || !server.IsUsable || session.Retry is { AwaitsLivenessProbe: true })
             AbandonedServer.Release(session, End(), isMidMessage, isDisconnecting);
@@ -297,12 +302,12 @@ internal sealed class Lease(ClientSession session)
     internal void OnServerInSync()
     {
         Probes.DropUnanswered();
-        if (ParametersBeforeSync is not { } before)
+        if (ParametersBeforeSync is not { } previousOverrides)
             return;
 
         if (_hasFailedSinceSync)
         {
-            Server!.ReplaceOverrides(before);
+            Server!.ReplaceOverrides(previousOverrides);
             session.StateTracker?.TakePendingEffects();
         }
 
@@ -312,7 +317,7 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Records a request to a server that had no pending replies.</summary>
     internal void OnQueryStarted()
     {
-        _use = ServerUse.Used;
+        _serverUse = ServerUse.Used;
         _isQueryRunning = true;
         _queryStartedAt = _queryRequestedAt = Server!.LastRequestAt = session.Reactor.Now;
         if (Server.Replies.Status == TransactionStatus.Idle)
@@ -325,7 +330,7 @@ internal sealed class Lease(ClientSession session)
     }
 
     /// <summary>Counts the queries that the server has answered, and the transactions that ended with them.</summary>
-    internal void OnQueriesCompleted(int queries, int transactions)
+    internal void OnQueriesCompleted(int queryCount, int transactionCount)
     {
         LostServerCount = 0;
         RequestNumber++;
@@ -334,15 +339,15 @@ internal sealed class Lease(ClientSession session)
         var now = session.Reactor.Now;
         var isBusy = _isQueryRunning = Server!.Replies.IsBusy;
         var elapsed = now - _queryStartedAt;
-        counters.Queries += queries;
+        counters.Queries += queryCount;
         counters.QueryTime += elapsed;
         counters.ClientQueryTime += now - _queryRequestedAt;
-        StatementTimer?.OnCompleted(queries, _queryStartedAt - _queryRequestedAt, elapsed);
+        StatementTimer?.OnCompleted(queryCount, _queryStartedAt - _queryRequestedAt, elapsed);
         _queryStartedAt = _queryRequestedAt = now;
         session.BeginActivity(isBusy ? Activity.Query : Activity.None);
-        if (transactions == 0)
+        if (transactionCount == 0)
         {
-            counters.Latencies.Record(LatencyKind.Server, elapsed, queries);
+            counters.Latencies.Record(LatencyKind.Server, elapsed, queryCount);
             return;
         }
 
@@ -352,18 +357,18 @@ internal sealed class Lease(ClientSession session)
             PendingCommit = default;
         }
 
-        counters.Transactions += transactions;
+        counters.Transactions += transactionCount;
         counters.TransactionTime += now - StartedAt;
-        var total = now - (RequestedAt ?? StartedAt);
-        counters.ClientTransactionTime += total;
-        if (queries == transactions && total == elapsed)
+        var totalTime = now - (RequestedAt ?? StartedAt);
+        counters.ClientTransactionTime += totalTime;
+        if (queryCount == transactionCount && totalTime == elapsed)
         {
-            counters.Latencies.RecordSingleQuery(elapsed, queries);
+            counters.Latencies.RecordSingleQuery(elapsed, queryCount);
         }
         else
         {
-            counters.Latencies.Record(LatencyKind.Server, elapsed, queries);
-            counters.Latencies.Record(LatencyKind.Total, total, transactions);
+            counters.Latencies.Record(LatencyKind.Server, elapsed, queryCount);
+            counters.Latencies.Record(LatencyKind.Total, totalTime, transactionCount);
         }
 
         RequestedAt = isBusy ? now : null;
@@ -378,7 +383,7 @@ internal sealed class Lease(ClientSession session)
 
         session.StateTracker?.OnTransactionEnded();
         Sequences.EndLease(session);
-        (ParametersBeforeSync, _hasFailedSinceSync, Probes, _use) = (null, false, default, ServerUse.Used);
+        (ParametersBeforeSync, _hasFailedSinceSync, Probes, _serverUse) = (null, false, default, ServerUse.Used);
         Server = null;
         AwaitsNotification = _isQueryRunning = false;
         Path = RequestPath.Relay;
@@ -432,7 +437,9 @@ internal sealed class Lease(ClientSession session)
             Sequences.OnServerReleased(session, server, pendingReturn);
     }
 
-    /// <summary>Returns a server that has to run something first. Most transactions do not pay for its frame.</summary>
+    /// <summary>
+    /// Returns a server that has to run something first. Not inlined, so that other transactions avoid its stack frame.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private Task ResetAndReturnAsync(
         ServerConnection server,

@@ -8,7 +8,7 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// Tracks whether the statements of the present transaction could commit a change without another message from the
 /// client. If not, canceling them after a disconnect loses nothing, and they are rolled back if their server is lost.
-/// In doubt they could.
+/// When in doubt, a commit is assumed to be possible.
 /// </summary>
 internal struct PendingCommit
 {

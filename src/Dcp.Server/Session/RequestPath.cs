@@ -1,6 +1,6 @@
 namespace Dcp.Server.Session;
 
-/// <summary>The three ways of a request to its server, and of its response back.</summary>
+/// <summary>The three paths by which a request and its response are forwarded.</summary>
 internal enum RequestPath : byte
 {
     /// <summary>Message by message, pipelined with other requests.</summary>

@@ -16,9 +16,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class SessionHost
 {
-    private readonly SessionSet[] _sets;
+    private readonly SessionSet[] _sessionSets;
     private readonly WelcomeMessages[] _welcomeMessages;
-    private static readonly StopRequest s_demoted = StopRequest.ServerClosing(CloseReason.BecameStandby);
+    private static readonly StopRequest s_demotedStop = StopRequest.ServerClosing(CloseReason.BecameStandby);
 
     private readonly List<(Connection Connection, Func<string, string?>? EntryOf)>[] _heldConnections;
     private int _clientCount;
@@ -39,7 +39,7 @@ internal sealed class SessionHost
         ListenHubs = new ListenHubs(reactors);
         LoginPenalty = new LoginPenalty(reactors[0].Clock);
         CancelKeys = new CancelKeys(() => registry.Settings.PeerId);
-        _sets = [.. reactors.Select(reactor => new SessionSet(reactor))];
+        _sessionSets = [.. reactors.Select(reactor => new SessionSet(reactor))];
         _heldConnections = [.. reactors.Select(_ => new List<(Connection, Func<string, string?>?)>())];
         _welcomeMessages = [.. reactors.Select(_ => new WelcomeMessages())];
         _queryStats = new QueryStatsTable?[reactors.Count];
@@ -63,7 +63,7 @@ internal sealed class SessionHost
 
     internal StateProbeCache StateProbes { get; } = new();
 
-    /// <summary>The statements that took most time on this reactor. Only there.</summary>
+    /// <summary>The statements that took most time on this reactor. Call it only on that reactor.</summary>
     internal QueryStatsTable GetQueryStats(Reactor reactor) =>
         _queryStats[reactor.Index] ??= new QueryStatsTable(reactor);
 
@@ -76,10 +76,10 @@ internal sealed class SessionHost
     internal SharedWriteTimes SharedWriteTimes =>
         LazyInitializer.EnsureInitialized(ref field, () => new SharedWriteTimes());
 
-    /// <summary>The encoded parameters for new clients on this reactor. Only there.</summary>
+    /// <summary>The encoded parameters for new clients on this reactor. Call it only on that reactor.</summary>
     internal WelcomeMessages GetWelcomeMessages(Reactor reactor) => _welcomeMessages[reactor.Index];
 
-    internal DrainingAddresses Draining { get; } = new();
+    internal DrainingAddresses DrainingAddresses { get; } = new();
 
     internal CancelKeys CancelKeys { get; }
 
@@ -128,7 +128,7 @@ internal sealed class SessionHost
 
     /// <summary>The reason why a load balancer should send no clients, apart from a shutdown; null for none.</summary>
     internal string? NotReadyReason =>
-        !Draining.IsEmpty ? "draining"
+        !DrainingAddresses.IsEmpty ? "draining"
         : Registry.Config is { HasNoUsers: true, Frontends.Count: 0 } ? "no user can log in"
         : PeerGroup is { IsUnlisted: true } ? "peer_dns_name does not list this dcp yet"
         : null;
@@ -170,7 +170,7 @@ internal sealed class SessionHost
         if (Interlocked.Exchange(ref _suspender, null) is null)
             return;
         AcceptHeldConnections();
-        foreach (var (reactor, set) in Reactors.Zip(_sets))
+        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
         {
             reactor.Post(() =>
             {
@@ -211,8 +211,9 @@ internal sealed class SessionHost
 
     /// <summary>The reason to disconnect a client before its next transaction; null if it may stay.</summary>
     internal StopRequest? GetDisconnectReason(ClientSession session) =>
-        !Draining.IsEmpty && Draining.Contains(session.Connection.LocalEndPoint) ? StopRequest.AddressMoving
-        : session.ToClient.SawPrimaryDemoted ? s_demoted
+        !DrainingAddresses.IsEmpty && DrainingAddresses.Contains(session.Connection.LocalEndPoint)
+            ? StopRequest.AddressMoving
+        : session.ToClient.SawPrimaryDemoted ? s_demotedStop
         : null;
 
     /// <summary>
@@ -259,12 +260,15 @@ internal sealed class SessionHost
     /// <summary>Begins the session of a new client. On its reactor.</summary>
     internal void Accept(Connection connection) => Accept(connection, null);
 
-    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
-    /// where clients ask for entries by name.</param>
+    /// <param name="resolveEntry">Maps a database name to its entry, on a listen address dedicated to certain entries;
+    /// null on other addresses.</param>
     /// <inheritdoc cref="Accept(Connection)"/>
     internal void Accept(Connection connection, Func<string, string?>? resolveEntry)
     {
-        if (IsSuspended || (!Draining.IsEmpty && Draining.ShouldHoldNewClients(connection.LocalEndPoint)))
+        if (
+            IsSuspended
+            || (!DrainingAddresses.IsEmpty && DrainingAddresses.ShouldHoldNewClients(connection.LocalEndPoint))
+        )
         {
             _heldConnections[connection.Reactor.Index].Add((connection, resolveEntry));
             return;
@@ -272,7 +276,7 @@ internal sealed class SessionHost
 
         ClientSession session = new(this, connection);
         Interlocked.Increment(ref _clientCount);
-        _sets[connection.Reactor.Index].Add(session);
+        _sessionSets[connection.Reactor.Index].Add(session);
         if (GetDisconnectReason(session) is { } request)
             session.Stop(request);
         _ = SessionStages.RunAsync(session, resolveEntry);
@@ -289,14 +293,14 @@ internal sealed class SessionHost
         {
             ConnectedAt = connection.Reactor.Now - connection.Reactor.ToTicks(age),
         };
-        _sets[connection.Reactor.Index].Add(session);
+        _sessionSets[connection.Reactor.Index].Add(session);
         return session;
     }
 
     /// <summary>Wakes the sessions that can be handed over to <see cref="TakeoverSender"/>.</summary>
     internal void WakeTransferableSessions()
     {
-        foreach (var (reactor, set) in Reactors.Zip(_sets))
+        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
         {
             reactor.Post(() =>
                 set.ForEach(session =>
@@ -311,7 +315,7 @@ internal sealed class SessionHost
     /// <summary>Removes a session that has ended. On its reactor.</summary>
     internal void Remove(ClientSession session)
     {
-        _sets[session.Reactor.Index].Remove(session);
+        _sessionSets[session.Reactor.Index].Remove(session);
         Interlocked.Decrement(ref _clientCount);
     }
 
@@ -319,22 +323,22 @@ internal sealed class SessionHost
     internal async Task<List<T>> CollectAsync<T>(Func<ClientSession, T> read)
     {
         List<T> all = [];
-        foreach (var (reactor, set) in Reactors.Zip(_sets))
+        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
         {
-            TaskCompletionSource<List<T>> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            TaskCompletionSource<List<T>> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
             reactor.Post(() =>
             {
                 try
                 {
-                    done.SetResult([.. set.Sessions.Select(read)]);
+                    completion.SetResult([.. set.Sessions.Select(read)]);
                 }
                 catch (Exception exception)
                 {
                     // The error is the caller's, not the reactor's.
-                    done.SetException(exception);
+                    completion.SetException(exception);
                 }
             });
-            all.AddRange(await done.Task);
+            all.AddRange(await completion.Task);
         }
 
         return all;
@@ -354,7 +358,7 @@ internal sealed class SessionHost
     /// <summary>Runs an action for every session, soon, on the session's own reactor.</summary>
     internal void ForEach(Action<ClientSession> action)
     {
-        foreach (var (reactor, set) in Reactors.Zip(_sets))
+        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
             reactor.Post(() => set.ForEach(action));
     }
 }

@@ -12,21 +12,21 @@ internal sealed class SessionSet(Reactor reactor)
 {
     internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly StopRequest s_internalError = StopRequest.Fatal(
+    private static readonly StopRequest s_internalErrorStop = StopRequest.Fatal(
         SqlState.InternalError,
         CloseReason.InternalError
     );
 
     private readonly HashSet<ClientSession> _sessions = [];
-    private ReactorTimer? _heartbeat;
+    private ReactorTimer? _heartbeatTimer;
 
     internal IReadOnlyCollection<ClientSession> Sessions => _sessions;
 
     internal void Add(ClientSession session)
     {
         _sessions.Add(session);
-        if (_heartbeat is not { IsPending: true })
-            _heartbeat = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
+        if (_heartbeatTimer is not { IsPending: true })
+            _heartbeatTimer = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
     }
 
     internal void Remove(ClientSession session) => _sessions.Remove(session);
@@ -43,7 +43,7 @@ internal sealed class SessionSet(Reactor reactor)
             catch (Exception exception)
             {
                 session.Host.Log.InternalError(exception, session.LogName);
-                session.Stop(s_internalError);
+                session.Stop(s_internalErrorStop);
             }
         }
     }
@@ -52,6 +52,6 @@ internal sealed class SessionSet(Reactor reactor)
     {
         ForEach(SessionHeartbeat.Run);
         if (_sessions.Count > 0)
-            _heartbeat = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
+            _heartbeatTimer = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
     }
 }

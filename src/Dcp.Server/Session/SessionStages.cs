@@ -6,8 +6,8 @@ namespace Dcp.Server.Session;
 internal static class SessionStages
 {
     /// <summary>Runs a session from startup to the end.</summary>
-    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
-    /// where clients ask for entries by name.</param>
+    /// <param name="resolveEntry">Maps a database name to its entry, on a listen address dedicated to certain entries;
+    /// null on other addresses.</param>
     internal static async Task RunAsync(ClientSession session, Func<string, string?>? resolveEntry)
     {
         session.Connection.Owner = session.Signal;
@@ -46,7 +46,7 @@ internal static class SessionStages
     internal static void Resume(ClientSession session, ServerConnection? server, bool needsParameters)
     {
         session.Connection.Owner = session.Signal;
-        if (server is { DedicatedStartup: not null })
+        if (server is { DedicatedStartupParameters: not null })
         {
             _ = ReplicationRelay.ResumeAsync(session, server);
             return;

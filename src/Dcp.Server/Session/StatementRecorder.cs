@@ -24,7 +24,7 @@ internal static class StatementRecorder
         if (hasEffects)
             session.StartupDefaults?.OnStatement(
                 analysis,
-                isAlone: !isBound && session.Lease.IsIntercepting,
+                isOnlyRequest: !isBound && session.Lease.IsIntercepting,
                 server.Dialect
             );
 
@@ -91,20 +91,26 @@ internal static class StatementRecorder
     )
     {
         session.StateTracker?.OnUntrackedParse(analysis);
-        if (!StatementHeader.TryRead(FrontendCode.Parse, body, out var head))
+        if (!StatementHeader.TryRead(FrontendCode.Parse, body, out var header))
             return;
 
-        ExclusiveDatabaseCommand.Inspect(server, body[head.NameEnd..]);
+        ExclusiveDatabaseCommand.Inspect(server, body[header.NameEnd..]);
         if (analysis.HasAny(SqlTraits.SignalsBackend) || session.StartupDefaults?.IsAffectedBy(analysis) == true)
-            session.EnsureUntrackedStatements().Add(head.Name, analysis);
+            session.EnsureUntrackedStatements().Add(header.Name, analysis);
         else
-            session.UntrackedStatements?.Remove(head.Name);
+            session.UntrackedStatements?.Remove(header.Name);
     }
 
-    /// <summary>The same for a Bind. Its effects on the rest of the session count at each Execute.</summary>
+    /// <summary>
+    /// Records a Bind of a client whose prepared statements are not tracked. Its other effects are recorded at each
+    /// Execute.
+    /// </summary>
     internal static void OnUntrackedBind(ClientSession session, ServerConnection server, ReadOnlySpan<byte> body)
     {
-        if (session.UntrackedStatements is { } known && StatementHeader.TryRead(FrontendCode.Bind, body, out var head))
-            session.StartupDefaults?.OnStatement(known.Find(head.Name), isAlone: false, server.Dialect);
+        if (
+            session.UntrackedStatements is { } untracked
+            && StatementHeader.TryRead(FrontendCode.Bind, body, out var header)
+        )
+            session.StartupDefaults?.OnStatement(untracked.Find(header.Name), isOnlyRequest: false, server.Dialect);
     }
 }

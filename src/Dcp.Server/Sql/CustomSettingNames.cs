@@ -9,8 +9,8 @@ namespace Dcp.Server.Sql;
 internal sealed class CustomSettingNames
 {
     /// <summary>
-    /// Maximum number of names, as each makes every probe a little slower. Clients with others keep a server of their
-    /// own.
+    /// Maximum number of names, as each makes every probe a little slower. Clients that use further names are pinned to
+    /// their server.
     /// </summary>
     internal const int MaxCount = 200;
 
@@ -18,11 +18,11 @@ internal sealed class CustomSettingNames
 
     private readonly ConcurrentDictionary<string, bool> _names = new(StringComparer.OrdinalIgnoreCase);
     private readonly Lock _gate = new();
-    private volatile string[] _all = [];
+    private volatile string[] _sortedNames = [];
 
     private readonly ConcurrentDictionary<string, ulong> _bits = new(StringComparer.OrdinalIgnoreCase);
 
-    internal IReadOnlyList<string> All => _all;
+    internal IReadOnlyList<string> All => _sortedNames;
 
     /// <summary>There was no room for a setting that a function changes.</summary>
     internal bool IsMissingFunctionSettings { get; private set; }
@@ -42,7 +42,7 @@ internal sealed class CustomSettingNames
             if (_names.Count >= MaxCount || name.Length > MaxNameLength)
                 return false;
             // The list comes first, because a thread that finds the name takes no lock.
-            _all = [.. _all.Append(name).Order(StringComparer.Ordinal)];
+            _sortedNames = [.. _sortedNames.Append(name).Order(StringComparer.Ordinal)];
             _names[name] = true;
             return true;
         }

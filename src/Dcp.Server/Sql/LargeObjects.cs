@@ -8,7 +8,7 @@ namespace Dcp.Server.Sql;
 internal static class LargeObjects
 {
     /// <summary>The ids from PostgreSQL's pg_proc.dat, which never change.</summary>
-    private static readonly int[] s_functions =
+    private static readonly int[] s_functionOids =
     [
         715, // lo_create
         764, // lo_import
@@ -34,5 +34,5 @@ internal static class LargeObjects
 
     /// <param name="body">The body of a function call message, as on the wire.</param>
     internal static bool IsLargeObjectCall(ReadOnlySpan<byte> body) =>
-        body.Length >= sizeof(int) && s_functions.Contains(BinaryPrimitives.ReadInt32BigEndian(body));
+        body.Length >= sizeof(int) && s_functionOids.Contains(BinaryPrimitives.ReadInt32BigEndian(body));
 }

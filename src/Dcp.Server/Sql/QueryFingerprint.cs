@@ -5,9 +5,9 @@ namespace Dcp.Server.Sql;
 
 /// <summary>
 /// The fingerprint of a statement: its text without values, comments and differences in writing, so that all calls of
-/// one statement have the same. A constant, a parameter, and a list of them become one <c>?</c>. What follows on
-/// something that may be read in two ways is left out, so that no part of a value is taken for SQL. Takes any input, in
-/// one pass, and allocates nothing.
+/// one statement have the same. A constant, a parameter, and a list of them become one <c>?</c>. Text after an
+/// ambiguous token is left out, so that no part of a value is taken for SQL. Takes any input, in one pass, and
+/// allocates nothing.
 /// </summary>
 internal ref struct QueryFingerprint
 {
@@ -68,7 +68,7 @@ internal ref struct QueryFingerprint
         var (hasPendingSemicolon, isFirst, isAlter, isSet, isValue) = (false, true, false, false, false);
         while (lexer.Read())
         {
-            // The rest of a number, which the reader takes apart.
+            // The rest of a number, which the lexer splits into several tokens.
             if (lexer.TokenStart < end)
                 continue;
             if (hasPendingSemicolon && !WriteSymbol((byte)';', hasSpaceBefore: false))
@@ -113,8 +113,8 @@ internal ref struct QueryFingerprint
         if (!text.Contains((byte)'\\'))
             return true;
 
-        const LexerRules japanese = LexerRules.AsciiUnsafe | LexerRules.ShiftJis;
-        foreach (var encoding in (ReadOnlySpan<LexerRules>)[LexerRules.Standard, LexerRules.AsciiUnsafe, japanese])
+        const LexerRules shiftJis = LexerRules.AsciiUnsafe | LexerRules.ShiftJis;
+        foreach (var encoding in (ReadOnlySpan<LexerRules>)[LexerRules.Standard, LexerRules.AsciiUnsafe, shiftJis])
         {
             SqlLexer standard = new(text, encoding);
             SqlLexer escaping = new(text, encoding | LexerRules.BackslashEscapes);
@@ -141,7 +141,7 @@ internal ref struct QueryFingerprint
             return WritePlaceholder();
         }
 
-        // A quote that nothing ends: what follows may be anything.
+        // An unterminated quote: what follows may be anything.
         if (rest[0] == (byte)'"')
             return false;
         if (rest[0] is (byte)'-' or (byte)'+' && BeginsNumber(rest[1..]) && !IsAfterValue)
@@ -152,7 +152,9 @@ internal ref struct QueryFingerprint
     private static bool BeginsNumber(ReadOnlySpan<byte> rest) =>
         rest is [>= (byte)'0' and <= (byte)'9', ..] or [(byte)'.', >= (byte)'0' and <= (byte)'9', ..];
 
-    /// <summary>Digits of any form: <c>1.5e-3</c>, <c>0x1F</c>, <c>1_000</c>; and what is written on to them.</summary>
+    /// <summary>
+    /// Digits of any form: <c>1.5e-3</c>, <c>0x1F</c>, <c>1_000</c>; and any letters attached to them.
+    /// </summary>
     private static int FindNumberEnd(ReadOnlySpan<byte> rest)
     {
         var end = 1;
@@ -179,7 +181,7 @@ internal ref struct QueryFingerprint
 
     private bool WritePlaceholder()
     {
-        // One of a list stands for all.
+        // A list of values collapses to one placeholder.
         if (EndsWith("?,"u8))
         {
             _length--;
@@ -200,13 +202,13 @@ internal ref struct QueryFingerprint
         };
         if ((needsSpace && !WriteSpace()) || !TryAppend([symbol]))
             return false;
-        // One row of a list stands for all.
+        // A list of rows collapses to one row.
         if (symbol == (byte)')' && EndsWith("(?), (?)"u8))
             _length -= ", (?)".Length;
         return true;
     }
 
-    /// <summary>Parts what follows from what was written, where that is usual.</summary>
+    /// <summary>Writes a space, except at the start and after an opening bracket, a dot or a colon.</summary>
     private bool WriteSpace() => _length == 0 || "([.:"u8.Contains(_output[_length - 1]) || TryAppend(" "u8);
 
     private readonly bool EndsWith(scoped ReadOnlySpan<byte> text) => _output[.._length].EndsWith(text);

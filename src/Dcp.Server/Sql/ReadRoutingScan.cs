@@ -3,18 +3,18 @@ using System.Buffers.Binary;
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// The parts of a text that matter for reads although they are no SQL: hints, and its likeness to others.
+/// Scans SQL for read routing: finds routing hints in comments, and hashes texts without their values.
 /// </summary>
 internal static class ReadRoutingScan
 {
-    /// <summary>The six letters of SELECT in one number, and the bits that make letters small.</summary>
-    private const ulong Select = 0x73656c656374,
+    /// <summary>The six letters of SELECT in one number, and the bits that make letters lowercase.</summary>
+    private const ulong SelectBytes = 0x73656c656374,
         CaseBits = 0x2020202020200000;
 
     /// <summary>The text begins with SELECT, without a comment or a space in front.</summary>
     internal static bool IsSelect(ReadOnlySpan<byte> sql) =>
         sql.Length >= sizeof(ulong)
-        && ((BinaryPrimitives.ReadUInt64BigEndian(sql) | CaseBits) >> 16) == Select
+        && ((BinaryPrimitives.ReadUInt64BigEndian(sql) | CaseBits) >> 16) == SelectBytes
         && !SqlLexer.IsWordPart(sql[6]);
 
     /// <summary>

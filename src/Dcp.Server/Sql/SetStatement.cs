@@ -27,7 +27,7 @@ internal readonly record struct SetStatement(string? Name, bool IsLocal, bool Is
         if (isReset)
             return new SetStatement(name, IsLocal: false, IsDefault: true);
 
-        // Without a sign it is a statement of another kind, such as SET TRANSACTION. FROM CURRENT stands for a value.
+        // Without = or TO it is a statement of another kind, such as SET TRANSACTION. FROM CURRENT stands for a value.
         if (!lexer.Skip('=') && !lexer.Skip("to"u8) && !isSpecialSyntax && !lexer.Is("from"u8))
             return null;
 
@@ -44,7 +44,7 @@ internal readonly record struct SetStatement(string? Name, bool IsLocal, bool Is
         return !lexer.Skip("session"u8) && lexer.Skip("local"u8);
     }
 
-    /// <param name="isSpecialSyntax">The value may follow without a sign.</param>
+    /// <param name="isSpecialSyntax">The value may follow without = or TO.</param>
     private static string? ReadName(ref SqlLexer lexer, out bool isSpecialSyntax)
     {
         var name = lexer.ReadName();

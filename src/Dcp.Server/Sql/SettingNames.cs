@@ -1,6 +1,6 @@
 namespace Dcp.Server.Sql;
 
-/// <summary>The settings that differ from the others in some way.</summary>
+/// <summary>The names of settings that need special handling, and predicates for them.</summary>
 internal static class SettingNames
 {
     internal const string SearchPath = "search_path",
@@ -34,12 +34,12 @@ internal static class SettingNames
         "xmloption",
     ];
 
-    private static readonly HashSet<string> s_affectingScope = new(
+    private static readonly HashSet<string> s_scopeSettings = new(
         [SearchPath, Encoding, .. RoleSettings, .. NullSettings, .. LiteralSettings],
         StringComparer.OrdinalIgnoreCase
     );
 
-    private static readonly HashSet<string> s_referencingObjects = new(
+    private static readonly HashSet<string> s_objectSettings = new(
         [
             .. RoleSettings,
             "database",
@@ -63,14 +63,14 @@ internal static class SettingNames
         IsCustom(name) || AreEqual(name, Role) || AreEqual(name, SessionUser);
 
     /// <summary>The database looks the value up when it is set, and the object may be dropped or renamed.</summary>
-    internal static bool ReferencesObject(string name) => s_referencingObjects.Contains(name);
+    internal static bool ReferencesObject(string name) => s_objectSettings.Contains(name);
 
     /// <summary>The setting changes the value of a literal in a text.</summary>
     internal static bool AffectsLiterals(string name) =>
         LiteralSettings.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The setting changes the meaning of the texts that follow.</summary>
-    internal static bool AffectsScope(string name) => s_affectingScope.Contains(name);
+    internal static bool AffectsScope(string name) => s_scopeSettings.Contains(name);
 
     /// <summary>The setting ends with the transaction, even without LOCAL.</summary>
     internal static bool IsTransactionScoped(string name) =>

@@ -34,7 +34,7 @@ internal readonly record struct SqlAnalysis(
     /// <summary>Settings may return to their defaults: RESET, DISCARD ALL, SET TO DEFAULT.</summary>
     internal bool MayReset => Details is { MayReset: true };
 
-    /// <summary>The code that the text runs may do so, which no command tag shows.</summary>
+    /// <summary>The code that the text runs may reset settings, which no command tag shows.</summary>
     internal bool CodeMayReset => (IndirectEffects & (StateEffects.Resets | StateEffects.AnySetting)) != 0;
 
     internal ReadOnlySpan<SessionStep> Steps => Details is null ? default : Details.Steps;
@@ -43,7 +43,7 @@ internal readonly record struct SqlAnalysis(
     internal StatementReference[] StatementReferences => Details is null ? [] : Details.StatementReferences;
 
     /// <summary>Even in a read-only transaction, a standby may give the text another result than the primary.</summary>
-    /// <param name="includeHostDependent">That includes answers about the host itself.</param>
+    /// <param name="includeHostDependent">Also counts results that describe the host itself.</param>
     internal bool NeedsPrimary(bool includeHostDependent) =>
         HasAny(
             SqlTraits.UsesAdvisoryLock

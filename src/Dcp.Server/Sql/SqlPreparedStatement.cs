@@ -22,18 +22,18 @@ internal sealed record SqlPreparedStatement(
 
     /// <param name="listedSql">The text from pg_prepared_statements, which is the whole query that contained the
     /// PREPARE.</param>
-    /// <param name="unsure">The parts that the database may have read with other settings.</param>
+    /// <param name="uncertain">The parts that the database may have read with other settings.</param>
     internal static SqlPreparedStatement Create(
         string name,
         string listedSql,
         KeyValuePair<string, string>[] scope,
-        ParseDependencies unsure = ParseDependencies.None
+        ParseDependencies uncertain = ParseDependencies.None
     )
     {
         var sql = ExtractPrepare(listedSql, name) ?? QuoteName(listedSql, name);
-        var needs =
+        var dependencies =
             ParseDependencies.Names | ParseDependencyScan.Find(Encoding.UTF8.GetBytes(sql), LexerRules.Standard);
-        var isPortable = (needs & (ParseDependencies.Clock | unsure)) == 0;
+        var isPortable = (dependencies & (ParseDependencies.Clock | uncertain)) == 0;
         return new(name, sql, scope, LogicalClock.Next(), isPortable);
     }
 

@@ -23,7 +23,10 @@ internal sealed class SqlPreparedStatements
     internal string? this[string name] => Find(name)?.Sql;
 
     internal static SqlPreparedStatements From(IEnumerable<SqlPreparedStatement> statements) =>
-        statements.DistinctBy(text => text.Name).OrderBy(text => text.Name, StringComparer.Ordinal).ToArray()
+        statements
+            .DistinctBy(statement => statement.Name)
+            .OrderBy(statement => statement.Name, StringComparer.Ordinal)
+            .ToArray()
             is { Length: > 0 } all
             ? new(all)
             : Empty;
@@ -42,7 +45,7 @@ internal sealed class SqlPreparedStatements
 
         if (_cachedEffects is not { } cached || !ReferenceEquals(cached.Schema, schema) || cached.Rules != rules)
         {
-            // They may have been prepared by other rules.
+            // The statements may have been prepared under other lexer rules.
             var all = StateEffects.None;
             foreach (var text in _statements.Select(statement => statement.Sql))
                 all |= selectEffects(
@@ -77,7 +80,7 @@ internal sealed class SqlPreparedStatements
 
     /// <summary>The names of the statements that do not serve one of <paramref name="requested"/>.</summary>
     internal IEnumerable<string> FindObsolete(SqlPreparedStatements requested) =>
-        from text in _statements
-        where requested.Find(text.Name) is not { } match || !text.CanServe(match)
-        select text.Name;
+        from statement in _statements
+        where requested.Find(statement.Name) is not { } match || !statement.CanServe(match)
+        select statement.Name;
 }

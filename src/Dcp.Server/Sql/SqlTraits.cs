@@ -17,7 +17,9 @@ internal enum SqlTraits : ushort
     /// <summary>One statement that begins like a read.</summary>
     Query = 1 << 2,
 
-    /// <summary>A standby must not run it: it may write, lock rows or ask about its host. Only with reads.</summary>
+    /// <summary>
+    /// A standby must not run it: it may write, lock rows or ask about its host. Only used for read routing.
+    /// </summary>
     RequiresPrimary = 1 << 3,
 
     /// <summary>The text may take a number from a sequence.</summary>
@@ -41,11 +43,11 @@ internal enum SqlTraits : ushort
     /// <summary>Its <see cref="SqlDetails.Steps"/> are all that it does, so dcp may answer it itself.</summary>
     LocallyAnswerable = 1 << 10,
 
-    /// <summary>One CALL or DO outside of which no transaction block can stay open.</summary>
+    /// <summary>One CALL or DO, which cannot leave a transaction block open.</summary>
     CallsRoutine = 1 << 11,
 
     /// <summary>
-    /// A standby would answer about itself, or reject what a read-only transaction may do. Only with reads.
+    /// A standby would answer about itself, or reject what a read-only transaction may do. Only used for read routing.
     /// </summary>
     HostDependent = 1 << 12,
 

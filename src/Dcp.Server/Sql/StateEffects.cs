@@ -39,7 +39,7 @@ internal enum StateEffects
     /// <summary>A cursor WITH HOLD.</summary>
     HeldCursors = 1 << 10,
 
-    /// <summary>The end of one of the three: DROP, CLOSE, unlocking.</summary>
+    /// <summary>The release of a temporary object, held cursor or advisory lock: DROP, CLOSE, unlocking.</summary>
     ReleasesState = 1 << 11,
 
     /// <summary>DISCARD ALL.</summary>
@@ -75,7 +75,7 @@ internal enum StateEffects
     AllSessionState = Settings | UnknownSettingName | Listens | Prepares | TempObjects | AdvisoryLocks | HeldCursors,
 
     /// <summary>
-    /// The effects that are the same on a standby, because they follow their client or end something.
+    /// The effects that are the same on a standby, because dcp restores them on any server, or they only release state.
     /// </summary>
     StandbySafe =
         Settings | Resets | AnySetting | Prepares | Deallocates | ReleasesState | ChangesScope | ReadsPreparedList,

@@ -25,7 +25,7 @@ internal readonly record struct StatementTitle(string Command, string Table)
                 depth--;
             if (depth != 0)
                 continue;
-            // Behind WITH, the command follows on the queries in parentheses.
+            // After WITH, the command comes after the parenthesized queries.
             if (command == "with" && IsCommand(lexer))
                 command = lexer.Name;
             if (PrecedesTable(lexer, command) && ReadTableName(ref lexer) is { } table)

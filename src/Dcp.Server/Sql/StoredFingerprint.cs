@@ -5,7 +5,7 @@ internal sealed class StoredFingerprint
 {
     private static ReadOnlySpan<byte> MoreSuffix => "; ..."u8;
 
-    private StoredFingerprint? _withMore;
+    private StoredFingerprint? _withMoreStatements;
     private string? _text;
 
     /// <param name="hash">As <see cref="ComputeHash"/>.</param>
@@ -39,9 +39,9 @@ internal sealed class StoredFingerprint
 
     /// <summary>The fingerprint of a request that runs other statements after this one.</summary>
     internal StoredFingerprint WithMoreStatements =>
-        Bytes.AsSpan().EndsWith(MoreSuffix) ? this : _withMore ??= FromBytes([.. Bytes, .. MoreSuffix]);
+        Bytes.AsSpan().EndsWith(MoreSuffix) ? this : _withMoreStatements ??= FromBytes([.. Bytes, .. MoreSuffix]);
 
-    /// <summary>Reads a statement.</summary>
+    /// <summary>Creates the fingerprint of a statement.</summary>
     internal static StoredFingerprint FromSql(ReadOnlySpan<byte> sql) =>
         FromBytes(QueryFingerprint.WritePrefix(sql, stackalloc byte[QueryFingerprint.MaxLength]));
 

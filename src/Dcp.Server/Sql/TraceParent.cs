@@ -32,12 +32,12 @@ internal readonly record struct TraceParent(UInt128 TraceId, ulong SpanId, bool 
         sql = sql.Trim("; \t\r\n"u8);
         if (
             sql.EndsWith("*/"u8)
-            && sql.LastIndexOf("/*"u8) is >= 0 and var last
-            && ParseComment(sql[last..]) is { IsPresent: true } found
+            && sql.LastIndexOf("/*"u8) is >= 0 and var commentStart
+            && ParseComment(sql[commentStart..]) is { IsPresent: true } found
         )
             return found;
-        return sql.StartsWith("/*"u8) && sql.IndexOf("*/"u8) is >= 0 and var first
-            ? ParseComment(sql[..first])
+        return sql.StartsWith("/*"u8) && sql.IndexOf("*/"u8) is >= 0 and var commentEnd
+            ? ParseComment(sql[..commentEnd])
             : default;
     }
 
@@ -52,13 +52,13 @@ internal readonly record struct TraceParent(UInt128 TraceId, ulong SpanId, bool 
             || value[2] != (byte)'-'
             || value[35] != (byte)'-'
             || value[52] != (byte)'-'
-            || !UInt128.TryParse(value[3..35], NumberStyles.AllowHexSpecifier, null, out var trace)
-            || !ulong.TryParse(value[36..52], NumberStyles.AllowHexSpecifier, null, out var span)
+            || !UInt128.TryParse(value[3..35], NumberStyles.AllowHexSpecifier, null, out var traceId)
+            || !ulong.TryParse(value[36..52], NumberStyles.AllowHexSpecifier, null, out var spanId)
             || !byte.TryParse(value[53..Length], NumberStyles.AllowHexSpecifier, null, out var flags)
-            || trace == 0
-            || span == 0
+            || traceId == 0
+            || spanId == 0
         )
             return default;
-        return new TraceParent(trace, span, (flags & 1) != 0);
+        return new TraceParent(traceId, spanId, (flags & 1) != 0);
     }
 }

@@ -9,7 +9,7 @@ namespace Dcp.Server.Sql;
 internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerializable, bool? IsRepeatableRead)
 {
     /// <summary>Begins such a transaction again on another server.</summary>
-    internal string Sql =>
+    internal string BeginSql =>
         IsRepeatableRead switch
         {
             null => "BEGIN",

@@ -35,7 +35,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
             Secret = host.Registry.Config.Secrets.Find(session.UserName) is null
                 ? session.Pool!.Database.FindCachedSecret(session.UserName)?.Text
                 : null,
-            Keys = session.Identity.Keys,
+            Keys = session.Identity.ScramKeys,
             Statements = clientStatements is null
                 ? []
                 :
@@ -44,7 +44,9 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
                         (clientStatement.Name, clientStatement.Statement.Body, clientStatement.Statement.Scope)
                     ),
                 ],
-            UnnamedStatement = clientStatements is { HasUnnamedBody: true } ? clientStatements.Unnamed.ToArray() : null,
+            UnnamedStatement = clientStatements is { HasUnnamedBody: true }
+                ? clientStatements.UnnamedBody.ToArray()
+                : null,
         };
     }
 
@@ -55,7 +57,9 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
         writer.WritePairs(Client.StartupParameters);
         writer.WritePairs(Client.Parameters.Items.ToArray());
         writer.WritePairs(Client.LoginParameters.Items.ToArray());
-        writer.WritePairs([.. Client.SqlPrepared.Select(text => KeyValuePair.Create(text.Name, text.Sql))]);
+        writer.WritePairs([
+            .. Client.SqlPrepared.Select(statement => KeyValuePair.Create(statement.Name, statement.Sql)),
+        ]);
         writer.WriteNumber((long)Client.CancelKey);
         writer.WriteBytes(Client.CancelTail);
         writer.WriteNumber(Client.Age.Ticks);
@@ -89,8 +93,8 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
         writer.WriteText(client.Principal);
         writer.WriteText(string.Join('\0', client.OverrideNames ?? []));
         writer.WriteText(string.Join('\0', client.CustomSettings));
-        foreach (var text in client.SqlPrepared)
-            writer.WritePairs(text.Scope);
+        foreach (var statement in client.SqlPrepared)
+            writer.WritePairs(statement.Scope);
     }
 
     internal static ClientTransferState ReadExtensions(ref TransferReader reader, ClientTransferState client)
@@ -109,12 +113,12 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
 
         // An older process prepared each statement again with the client's present settings.
         List<SqlPreparedStatement> prepared = [];
-        foreach (var text in client.SqlPrepared)
+        foreach (var statement in client.SqlPrepared)
         {
             var scope = reader.IsAtEnd
                 ? client.Parameters.Where(SqlPreparedStatement.IsScopeSetting).Items.ToArray()
                 : [.. reader.ReadPairs()];
-            prepared.Add(text with { Scope = scope, IsPortable = true });
+            prepared.Add(statement with { Scope = scope, IsPortable = true });
         }
 
         return client with
@@ -148,13 +152,15 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
         );
     }
 
-    private static ScramKeys? ReadKeys(ReadOnlySpan<byte> client, ReadOnlySpan<byte> server) =>
-        client.Length == ScramKeys.Length && server.Length == ScramKeys.Length ? new ScramKeys(client, server) : null;
+    private static ScramKeys? ReadKeys(ReadOnlySpan<byte> clientKey, ReadOnlySpan<byte> serverKey) =>
+        clientKey.Length == ScramKeys.KeyLength && serverKey.Length == ScramKeys.KeyLength
+            ? new ScramKeys(clientKey, serverKey)
+            : null;
 
     private static List<(byte[] Name, byte[] Body, string? Scope)> ReadStatements(ref TransferReader reader)
     {
         List<(byte[], byte[], string?)> statements = [];
-        for (var left = reader.ReadCount(); left > 0; left--)
+        for (var remaining = reader.ReadCount(); remaining > 0; remaining--)
             statements.Add((reader.ReadBytes().ToArray(), reader.ReadBytes().ToArray(), reader.ReadOptionalText()));
         return statements;
     }

@@ -64,8 +64,8 @@ internal sealed class DescriptorStream(DescriptorChannel channel) : Stream
 
     protected override void Dispose(bool disposing)
     {
-        foreach (var unused in TakeDescriptors())
-            DescriptorChannel.Close(unused);
+        foreach (var descriptor in TakeDescriptors())
+            DescriptorChannel.Close(descriptor);
         channel.Dispose();
         base.Dispose(disposing);
     }

@@ -18,9 +18,9 @@ internal interface ITakeoverReceiver : IAsyncDisposable
     HashSet<string> ActivatedSockets { get; }
 
     /// <summary>Reports that this process is ready, and receives the other one's clients.</summary>
-    /// <param name="startAccepting">Called when the other process has stopped accepting clients. On a thread of the
-    /// arrival.</param>
+    /// <param name="startAccepting">Called when the other process has stopped accepting clients. On a takeover
+    /// thread.</param>
     /// <param name="onOldProcessExited">Called when the other process has ended, and has removed its files, whose names
-    /// this process now uses. On a thread of the arrival.</param>
+    /// this process now uses. On a takeover thread.</param>
     void Begin(SessionHost host, Action startAccepting, Action onOldProcessExited);
 }

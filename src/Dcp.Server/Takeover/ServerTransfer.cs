@@ -17,7 +17,7 @@ internal sealed record ServerTransfer(
     string User,
     Target Target,
     EndPoint EndPoint,
-    IReadOnlyList<KeyValuePair<string, string>> Welcome,
+    IReadOnlyList<KeyValuePair<string, string>> LoginParameters,
     ParameterValues Parameters,
     int ProcessId,
     byte[] CancelKey,
@@ -51,7 +51,7 @@ internal sealed record ServerTransfer(
         var address = EndPoint.Serialize();
         writer.WriteNumber((int)address.Family);
         writer.WriteBytes(address.Buffer.Span[..address.Size]);
-        writer.WritePairs(Welcome);
+        writer.WritePairs(LoginParameters);
         writer.WritePairs(Parameters.Items.ToArray());
         writer.WriteNumber(ProcessId);
         writer.WriteBytes(CancelKey);
@@ -93,7 +93,7 @@ internal sealed record ServerTransfer(
 
         ServerConnection server = new(pool, connection.Reactor);
         server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection));
-        server.OnLoggedIn(Welcome, ProcessId, CancelKey);
+        server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
         if (!LoginSettings.MayExist(server))
             server.OnAccepted();
         server.OnTakenOver(Age, Parameters);
@@ -110,8 +110,8 @@ internal sealed record ServerTransfer(
     {
         SocketAddress address = new(family, bytes.Length);
         bytes.CopyTo(address.Buffer.Span);
-        EndPoint kind =
+        EndPoint prototype =
             family == AddressFamily.Unix ? new UnixDomainSocketEndPoint("\0") : new IPEndPoint(IPAddress.Any, 0);
-        return kind.Create(address);
+        return prototype.Create(address);
     }
 }

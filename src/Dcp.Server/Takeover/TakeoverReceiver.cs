@@ -15,10 +15,10 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal sealed class TakeoverReceiver : ITakeoverReceiver
 {
-    private const string UnknownCommand = "invalid command";
+    private const string UnknownCommandMessage = "invalid command";
 
     /// <summary>The new process accepts connections with TLS, together with the state of the encryption.</summary>
-    private static readonly byte[] s_supportsTls = [1];
+    private static readonly byte[] s_supportsTlsBody = [1];
 
     private const string DeallocateAllSql = "DEALLOCATE ALL";
     private static readonly TimeSpan s_deallocateTimeout = TimeSpan.FromSeconds(5);
@@ -51,8 +51,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             return null;
         if (RequestFromDcp(console) is { } receiver)
             return receiver;
-        return await OldProcessConsole.OpenAsync(settings) is { } peer
-            ? await PgBouncerTakeover.BeginAsync(settings, peer)
+        return await OldProcessConsole.OpenAsync(settings) is { } pgBouncerConsole
+            ? await PgBouncerTakeover.BeginAsync(settings, pgBouncerConsole)
             : null;
     }
 
@@ -92,7 +92,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         _host = host;
         _startAccepting = startAccepting;
         host.CancelInOldProcess = ForwardCancel;
-        _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTls : []);
+        _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTlsBody : []);
         new Thread(AdoptAll) { Name = "dcp-arrival", IsBackground = true }.Start();
     }
 
@@ -127,7 +127,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                 case TransferKind.Ready:
                     return true;
                 case TransferKind.Error
-                    when GetErrorMessage(message.Body).StartsWith(UnknownCommand, StringComparison.Ordinal):
+                    when GetErrorMessage(message.Body).StartsWith(UnknownCommandMessage, StringComparison.Ordinal):
                     // Reads the end of the response too: to close before that would reset the connection.
                     _ = _link.Receive();
                     return false;
@@ -171,7 +171,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             Log.InternalError(exception, "takeover");
         }
 
-        // The other process is gone. After an error here it is not, and keeps the clients that it still has.
+        // Normally the old process has exited. After an error it keeps running with its remaining clients.
         _link.Shutdown();
         StartAccepting();
         _host!.CancelInOldProcess = null;
@@ -204,7 +204,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     {
         if (transfer.Restore(FindPool(transfer), connection, isIdle: true) is not { } server)
             return;
-        // At best, the other process knows which statements its clients have left there.
+        // The old process may not know all the state that its clients have left, so the server is always reset.
         var error = transfer.HadStatements
             ? await ServerQuery.RunAsync(server, DeallocateAllSql, s_deallocateTimeout)
             : null;
@@ -228,7 +228,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     }
 
     private Pool? FindPool(ServerTransfer transfer) =>
-        _host!.Registry.Find(transfer.Database) is { } database
+        _host!.Registry.FindOrCreate(transfer.Database) is { } database
             ? _host.Pools.GetOrCreate(database, _host.Registry.GetAccount(transfer.User))
             : null;
 
@@ -276,22 +276,22 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     /// message, and is only known once its reactor has accepted it. So each reactor is asked in turn, so that no two
     /// cancel. If none has the client, it may already have moved on to the next process.
     /// </summary>
-    private void HandleCancel(int processId, byte[] secret, int next)
+    private void HandleCancel(int processId, byte[] secret, int reactorIndex)
     {
         var host = _host!;
-        if (next == host.Reactors.Count)
+        if (reactorIndex == host.Reactors.Count)
         {
             host.TakeoverSender?.ForwardCancel(processId, secret);
             return;
         }
 
-        host.Reactors[next]
+        host.Reactors[reactorIndex]
             .Post(() =>
             {
                 if (host.CancelKeys.Find(processId, secret) is { } target)
                     _ = Log.WatchAsync(CancelRequest.CancelAsync(host, target), target.LogName);
                 else
-                    HandleCancel(processId, secret, next + 1);
+                    HandleCancel(processId, secret, reactorIndex + 1);
             });
     }
 

@@ -33,15 +33,17 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private int _serverCount;
     private volatile bool _isAborted;
 
-    /// <param name="channel">The descriptor of the console's connection, which now becomes the channel.</param>
-    /// <param name="onBegin">Called when the new process is ready. From then on, no client may be accepted here. Once
-    /// that is so, the given action has to be called on the first reactor. On a thread of the takeover.</param>
+    /// <param name="channelDescriptor">The descriptor of the console's connection, which now becomes the
+    /// channel.</param>
+    /// <param name="onBegin">Called when the new process is ready. From then on, no client may be accepted here. When
+    /// accepting has stopped, the given action has to be called on the first reactor. On a thread of the
+    /// takeover.</param>
     /// <param name="onAborted">Called if the new process has ended before it was ready. Nothing has changed here. On a
     /// thread of the takeover.</param>
-    internal TakeoverSender(SessionHost host, int channel, Action<Action> onBegin, Action onAborted)
+    internal TakeoverSender(SessionHost host, int channelDescriptor, Action<Action> onBegin, Action onAborted)
     {
         _host = host;
-        _link = new TransferLink(new DescriptorChannel(channel));
+        _link = new TransferLink(new DescriptorChannel(channelDescriptor));
         _onBegin = onBegin;
         _onAborted = onAborted;
     }
@@ -49,9 +51,16 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private PoolerLog Log => _host.Log;
 
     /// <summary>Offers the listening sockets, and waits for the new process on a thread of its own.</summary>
-    /// <param name="activated">The names of sockets that the service manager has opened.</param>
-    internal void Start(IReadOnlyList<(string Name, int Descriptor)> listeners, IReadOnlyList<string> activated) =>
-        new Thread(() => ReceiveLoop(listeners, activated)) { Name = "dcp-departure", IsBackground = true }.Start();
+    /// <param name="activatedSockets">The names of sockets that the service manager has opened.</param>
+    internal void Start(
+        IReadOnlyList<(string Name, int Descriptor)> listeners,
+        IReadOnlyList<string> activatedSockets
+    ) =>
+        new Thread(() => ReceiveLoop(listeners, activatedSockets))
+        {
+            Name = "dcp-departure",
+            IsBackground = true,
+        }.Start();
 
     /// <inheritdoc/>
     public async Task TransferAsync(ClientSession session)
@@ -120,11 +129,14 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         _outbox.Dispose();
     }
 
-    private void ReceiveLoop(IReadOnlyList<(string Name, int Descriptor)> listeners, IReadOnlyList<string> activated)
+    private void ReceiveLoop(
+        IReadOnlyList<(string Name, int Descriptor)> listeners,
+        IReadOnlyList<string> activatedSockets
+    )
     {
         try
         {
-            OfferListeners(listeners, activated);
+            OfferListeners(listeners, activatedSockets);
             while (_link.Receive() is { } message)
             {
                 if (message.Kind == TransferKind.Go && _startedAt == 0)
@@ -152,7 +164,10 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         _onAborted();
     }
 
-    private void OfferListeners(IReadOnlyList<(string Name, int Descriptor)> listeners, IReadOnlyList<string> activated)
+    private void OfferListeners(
+        IReadOnlyList<(string Name, int Descriptor)> listeners,
+        IReadOnlyList<string> activatedSockets
+    )
     {
         TransferWriter hello = new();
         hello.WriteNumber(Version);
@@ -165,7 +180,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             _link.Send(TransferKind.Listener, body.Written, descriptor);
         }
 
-        foreach (var name in activated)
+        foreach (var name in activatedSockets)
         {
             TransferWriter body = new();
             body.WriteText(name);
@@ -195,7 +210,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         foreach (var pool in _host.Pools.All)
             TransferIdleServers(pool);
         _host.TakeoverSender = this;
-        // Either this thread sees the break, or Break removes the takeover after this.
+        // Either this thread sees the abort, or Abort clears the sender after this.
         Interlocked.MemoryBarrier();
         if (_isAborted)
             _host.TakeoverSender = null;
@@ -253,12 +268,12 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             return;
         }
 
-        if (await DetachServerAsync(server) is not { } left)
+        if (await DetachServerAsync(server) is not { } detached)
             return;
         TransferWriter body = new();
-        left.Transfer.Write(body);
-        MovedConnection.WriteTls(body, left.MovedConnection.Tls);
-        Enqueue(new OutgoingMessage(TransferKind.Server, body, [left.MovedConnection.Descriptor]));
+        detached.Transfer.Write(body);
+        MovedConnection.WriteTls(body, detached.MovedConnection.Tls);
+        Enqueue(new OutgoingMessage(TransferKind.Server, body, [detached.MovedConnection.Descriptor]));
         Interlocked.Increment(ref _serverCount);
     }
 

@@ -16,7 +16,7 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
 
     private readonly Lock _lock = new();
     private readonly List<int> _descriptors = [];
-    private byte[] _last = [];
+    private byte[] _lastBody = [];
 
     /// <exception cref="SocketException">The other process has ended.</exception>
     internal void Send(TransferKind kind, ReadOnlySpan<byte> body, params ReadOnlySpan<int> descriptors)
@@ -50,15 +50,15 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
     /// <exception cref="InvalidDataException">The other process has sent an invalid message.</exception>
     internal TransferMessage? Receive()
     {
-        CryptographicOperations.ZeroMemory(_last);
+        CryptographicOperations.ZeroMemory(_lastBody);
         var header = new byte[HeaderSize];
         if (!TryFill(header))
             return null;
         var length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) + 1 - HeaderSize;
         if (length is < 0 or > MaxMessageLength)
             throw new InvalidDataException("received malformed data from the old process");
-        _last = new byte[length];
-        return TryFill(_last) ? new TransferMessage((TransferKind)header[0], _last) : null;
+        _lastBody = new byte[length];
+        return TryFill(_lastBody) ? new TransferMessage((TransferKind)header[0], _lastBody) : null;
     }
 
     /// <summary>
@@ -79,8 +79,8 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
 
     public void Dispose()
     {
-        foreach (var unused in _descriptors)
-            DescriptorChannel.Close(unused);
+        foreach (var descriptor in _descriptors)
+            DescriptorChannel.Close(descriptor);
         _descriptors.Clear();
         channel.Dispose();
     }

@@ -44,7 +44,7 @@ internal ref struct TransferReader(ReadOnlySpan<byte> input)
     internal List<KeyValuePair<string, string>> ReadPairs()
     {
         List<KeyValuePair<string, string>> pairs = [];
-        for (var left = ReadCount(); left > 0; left--)
+        for (var remaining = ReadCount(); remaining > 0; remaining--)
             pairs.Add(new(ReadText(), ReadText()));
         return pairs;
     }

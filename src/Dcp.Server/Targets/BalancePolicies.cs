@@ -4,8 +4,8 @@ using Dcp.Server.Config;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Choose one of several targets: at least one, in the order of the configuration. What a policy remembers is in the
-/// targets, so the lock of their set is held.
+/// Chooses a target from one or more candidates, given in configuration order. Policies keep their state in the
+/// targets, so the caller holds the target set's lock.
 /// </summary>
 internal static class BalancePolicies
 {
@@ -21,7 +21,7 @@ internal static class BalancePolicies
             BalanceKind.LeastConn => LeastConn(candidates),
             BalanceKind.First => candidates[0].Target,
             BalanceKind.Source => BySourceHash(candidates, sourceHash),
-            BalanceKind.Random => BestOfRandom(candidates, choice.Draws, random),
+            BalanceKind.Random => BestOfRandom(candidates, choice.DrawCount, random),
             BalanceKind.Disable => Sticky(candidates),
             _ => RoundRobin(candidates),
         };
@@ -117,13 +117,13 @@ internal static class BalancePolicies
     /// </summary>
     private static TargetState BestOfRandom(ReadOnlySpan<Candidate> candidates, int draws, Random random)
     {
-        var total = 0.0;
+        var totalWeight = 0.0;
         foreach (var candidate in candidates)
-            total += candidate.Weight;
-        var best = PickWeighted(candidates, total, random);
+            totalWeight += candidate.Weight;
+        var best = PickWeighted(candidates, totalWeight, random);
         for (var i = 1; i < draws; i++)
         {
-            var other = PickWeighted(candidates, total, random);
+            var other = PickWeighted(candidates, totalWeight, random);
             if (other.Load < best.Load)
                 best = other;
         }
@@ -131,9 +131,9 @@ internal static class BalancePolicies
         return best.Target;
     }
 
-    private static Candidate PickWeighted(ReadOnlySpan<Candidate> candidates, double total, Random random)
+    private static Candidate PickWeighted(ReadOnlySpan<Candidate> candidates, double totalWeight, Random random)
     {
-        var remaining = random.NextDouble() * total;
+        var remaining = random.NextDouble() * totalWeight;
         foreach (var candidate in candidates)
         {
             remaining -= candidate.Weight;

@@ -10,7 +10,7 @@ namespace Dcp.Server.Targets;
 /// <summary>The connection of one check, with a time limit for all its steps. Reactor thread.</summary>
 internal sealed class CheckConnection : IDisposable
 {
-    private static readonly SocketSettings s_settings = new() { KeepAlive = false };
+    private static readonly SocketSettings s_socketSettings = new() { KeepAlive = false };
     private static readonly TimeSpan s_minTimeout = TimeSpan.FromMilliseconds(1);
 
     private readonly Deadline _deadline;
@@ -31,7 +31,7 @@ internal sealed class CheckConnection : IDisposable
 
     internal bool IsExpired => _deadline.IsExpired;
 
-    /// <summary>The rest of the time. Never zero, which is no limit for a TLS handshake.</summary>
+    /// <summary>The remaining time. Never zero, which would mean no limit for a TLS handshake.</summary>
     internal TimeSpan Remaining
     {
         get
@@ -68,7 +68,7 @@ internal sealed class CheckConnection : IDisposable
     )
     {
         var startedAt = reactor.Clock.GetTimestamp();
-        var result = await reactor.ConnectAsync(endPoint, s_settings, timeout);
+        var result = await reactor.ConnectAsync(endPoint, s_socketSettings, timeout);
         if (result.Connection is { } connection)
             return (
                 new CheckConnection(connection, new Signal(reactor), timeout - reactor.Clock.GetElapsedTime(startedAt)),

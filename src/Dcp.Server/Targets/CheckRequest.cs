@@ -38,5 +38,5 @@ internal sealed record CheckRequest(
     internal EndPoint CheckedEndPoint => WithPort(Config.Method.Port);
 
     internal EndPoint WithPort(int? port) =>
-        EndPoint is IPEndPoint ip && port is { } other ? new IPEndPoint(ip.Address, other) : EndPoint;
+        EndPoint is IPEndPoint ip && port is { } checkPort ? new IPEndPoint(ip.Address, checkPort) : EndPoint;
 }

@@ -16,10 +16,10 @@ internal sealed class CheckSession : IDisposable
     private const int MaxRows = 1000;
 
     /// <summary>SCRAM keys, which are derived only once for each password.</summary>
-    private static readonly ScramKeyCache s_keys = new();
+    private static readonly ScramKeyCache s_scramKeys = new();
 
-    private readonly CheckRequest _call;
-    private readonly CheckConnection _check;
+    private readonly CheckRequest _request;
+    private readonly CheckConnection _checkConnection;
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly DatabaseLogin _login;
     private bool _isStandby;
@@ -27,14 +27,19 @@ internal sealed class CheckSession : IDisposable
     /// <summary>The last query and its text for this host, so that repeating it allocates nothing.</summary>
     private (string Sql, string Text) _lastQuery = ("", "");
 
-    private CheckSession(CheckRequest request, CheckConnection check)
+    private CheckSession(CheckRequest request, CheckConnection checkConnection)
     {
-        _call = request;
-        _check = check;
-        _login = new DatabaseLogin(check.Connection, request.Access.Credentials, s_keys, request.Access.AuthPolicy);
+        _request = request;
+        _checkConnection = checkConnection;
+        _login = new DatabaseLogin(
+            checkConnection.Connection,
+            request.Access.Credentials,
+            s_scramKeys,
+            request.Access.AuthPolicy
+        );
     }
 
-    internal CheckConnection CheckConnection => _check;
+    internal CheckConnection CheckConnection => _checkConnection;
 
     /// <summary>The parameters that the target reported at the login.</summary>
     internal IReadOnlyList<KeyValuePair<string, string>> Parameters => _login.State.Parameters;
@@ -42,18 +47,18 @@ internal sealed class CheckSession : IDisposable
     /// <summary>Connects and logs in. Without a login, the session is null and the result has the reason.</summary>
     internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(CheckRequest request)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(request);
-        if (check is null)
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
+        if (checkConnection is null)
             return (null, failure);
-        if (await CheckTls.NegotiateAsync(request, check) is { } tlsFailure)
+        if (await CheckTls.NegotiateAsync(request, checkConnection) is { } tlsFailure)
         {
-            check.Dispose();
+            checkConnection.Dispose();
             return (null, tlsFailure);
         }
 
-        CheckSession session = new(request, check);
+        CheckSession session = new(request, checkConnection);
         var loginFailure = await session.LogInAsync();
-        session._isStandby = session.Parameters.Contains(new(TargetRole.InHotStandby, "on"));
+        session._isStandby = session.Parameters.Contains(new(TargetRole.HotStandbyParameter, "on"));
         if (loginFailure is null)
             return (session, null);
         session.Dispose();
@@ -65,8 +70,8 @@ internal sealed class CheckSession : IDisposable
     {
         if (!ReferenceEquals(sql, _lastQuery.Sql))
             _lastQuery = (sql, _isStandby ? TargetRole.WrapForStandby(sql) : sql);
-        FrontendMessages.WriteQuery(_check.Connection, _lastQuery.Text);
-        _check.Connection.Flush();
+        FrontendMessages.WriteQuery(_checkConnection.Connection, _lastQuery.Text);
+        _checkConnection.Connection.Flush();
     }
 
     /// <summary>Runs a query. Returns its rows, or the error.</summary>
@@ -75,9 +80,14 @@ internal sealed class CheckSession : IDisposable
         Send(sql);
         List<string?[]> rows = [];
         CheckResult? failure = null;
-        for (var isLast = false; ; )
+        for (var isLastAttempt = false; ; )
         {
-            var result = _assembler.Next(_check.Connection.Input, out var consumed, out var type, out var body);
+            var result = _assembler.Next(
+                _checkConnection.Connection.Input,
+                out var consumed,
+                out var type,
+                out var body
+            );
             if (result is not (AssembleResult.Message or AssembleResult.NeedMore))
                 return (rows, CheckResult.Fail("L7RSP", "not a PostgreSQL response"));
             var code = result == AssembleResult.Message ? (BackendCode)type : default;
@@ -88,46 +98,46 @@ internal sealed class CheckSession : IDisposable
                     "L7STS",
                     ErrorFields.TryParse(body, out var error) ? error!.Message : "malformed error"
                 );
-            _check.Connection.Consume(consumed);
+            _checkConnection.Connection.Consume(consumed);
             if (code == BackendCode.ReadyForQuery)
                 return (rows, failure);
             if (result == AssembleResult.Message)
                 continue;
-            if (isLast)
-                return (rows, failure ?? _check.NoResponseFailure("L7"));
-            isLast = !await _check.WaitAsync();
+            if (isLastAttempt)
+                return (rows, failure ?? _checkConnection.NoResponseFailure("L7"));
+            isLastAttempt = !await _checkConnection.WaitAsync();
         }
     }
 
     public void Dispose()
     {
-        if (_check.Connection.IsAlive)
-            FrontendMessages.WriteTerminate(_check.Connection);
+        if (_checkConnection.Connection.IsAlive)
+            FrontendMessages.WriteTerminate(_checkConnection.Connection);
         _assembler.Dispose();
         _login.Dispose();
-        _check.Dispose();
+        _checkConnection.Dispose();
     }
 
     private async Task<CheckResult?> LogInAsync()
     {
         FrontendMessages.WriteStartupMessage(
-            _check.Connection,
+            _checkConnection.Connection,
             StartupCode.Protocol30,
-            [new("user", _call.Access.Credentials.User), new("database", _call.Access.DbName)]
+            [new("user", _request.Access.Credentials.User), new("database", _request.Access.DbName)]
         );
-        _check.Connection.Flush();
-        for (var isLast = false; ; )
+        _checkConnection.Connection.Flush();
+        for (var isLastAttempt = false; ; )
         {
             var step = await _login.NextAsync();
             if (step == LoginStep.Done)
                 return null;
             if (step == LoginStep.Failed && _login.State.Failure is { } failure)
-                return _call.Access.ToRejectedResult(failure);
+                return _request.Access.ToRejectedResult(failure);
             if (step is not null)
                 continue;
-            if (isLast)
-                return _check.NoResponseFailure("L7");
-            isLast = !await _check.WaitAsync();
+            if (isLastAttempt)
+                return _checkConnection.NoResponseFailure("L7");
+            isLastAttempt = !await _checkConnection.WaitAsync();
         }
     }
 }

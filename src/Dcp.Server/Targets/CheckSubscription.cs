@@ -3,7 +3,7 @@ using Dcp.Server.Config;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// A target's part in a <see cref="SharedCheck"/>. On the check's reactor, except for <see cref="CheckSoon"/>.
+/// A target's subscription to a <see cref="SharedCheck"/>. On the check's reactor, except for <see cref="CheckSoon"/>.
 /// </summary>
 internal sealed class CheckSubscription(SharedCheck check, TargetSet set, TargetState target)
 {
@@ -27,7 +27,7 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     /// <summary>The target has no result of the current round yet.</summary>
     internal bool IsDue { get; set; } = true;
 
-    /// <summary>The target with the lowest turn provides the login for the next check.</summary>
+    /// <summary>The target with the lowest value provides the login for the next check.</summary>
     internal long LastUsedOrder { get; set; }
 
     /// <summary>The host does not have the target's database, so a check with it says little.</summary>
@@ -45,7 +45,7 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
 
     /// <summary>
     /// The result of another target's check counts for this one. A database may reject the login or be read-only while
-    /// the others are not, so a response counts only for the targets that have last had the same one.
+    /// the others are not, so a result is shared only between targets whose own last logins had the same outcome.
     /// </summary>
     internal bool CanShareResult(CheckSubscription other, CheckRequest request, CheckResult result)
     {

@@ -9,7 +9,7 @@ internal sealed class ClusterNodes
     private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
 
     /// <summary>
-    /// The last query without this setting was rejected. A node writes each rejection to its audit log.
+    /// The last query without allow_unsafe_internals was rejected. A node writes each rejection to its audit log.
     /// </summary>
     private bool _isRestricted;
 

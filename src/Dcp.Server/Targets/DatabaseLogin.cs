@@ -59,7 +59,7 @@ internal sealed class DatabaseLogin : IDisposable
         scramChallenge = null;
         var result = _assembler.Next(_connection.Input, out var consumed, out var type, out var body);
         LoginStep? step = null;
-        if (result == AssembleResult.Message && State.WillDerive(type, body))
+        if (result == AssembleResult.Message && State.WillDeriveKeys(type, body))
             scramChallenge = body.ToArray();
         else if (result == AssembleResult.Message)
             step = State.Receive(type, body, _connection);

@@ -26,24 +26,28 @@ internal enum DrainAction
 /// <param name="Reason">The reason for the log, if the servers are closed.</param>
 internal readonly record struct DrainDecision(DrainAction Action, CloseReason? Reason = null)
 {
-    /// <param name="all">All hosts of the database, including this one.</param>
+    /// <param name="allTargets">All hosts of the database, including this one.</param>
     /// <param name="requiredRole">The role that a host must have.</param>
-    internal static DrainDecision Decide(TargetState target, IReadOnlyList<TargetState> all, SessionAttrs requiredRole)
+    internal static DrainDecision Decide(
+        TargetState target,
+        IReadOnlyList<TargetState> allTargets,
+        SessionAttrs requiredRole
+    )
     {
         // The new primary does not have transactions that are committed here, so no client may see them succeed.
         if (target.Successor is not null)
             return new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced);
-        var whenDown = target.Entry.ClosesConnectionsWhenDown ? DrainAction.Abort : DrainAction.Drain;
+        var downAction = target.Entry.ClosesConnectionsWhenDown ? DrainAction.Abort : DrainAction.Drain;
         if (target.EffectiveAdmin == AdminState.Maint)
-            return new DrainDecision(whenDown, CloseReason.HostDown);
+            return new DrainDecision(downAction, CloseReason.HostDown);
         if (!target.IsHealthy)
-            return HasAlternative(target, all, requiredRole) || IsExternallyManaged(target, all)
-                ? new DrainDecision(whenDown, CloseReason.HostDown)
+            return HasAlternative(target, allTargets, requiredRole) || IsExternallyManaged(target, allTargets)
+                ? new DrainDecision(downAction, CloseReason.HostDown)
                 : new DrainDecision(DrainAction.Suspect);
-        if (target.Role is { } role && !HasRequiredRole(role, target, all, requiredRole))
+        if (target.Role is { } role && !HasRequiredRole(role, target, allTargets, requiredRole))
             return new DrainDecision(DrainAction.Drain, CloseReason.HostHasWrongRole);
         // A host that has announced its shutdown is still used if it is the only one.
-        return target.IsAvailable || (target.IsDrainedByShutdown && !HasAlternative(target, all, requiredRole))
+        return target.IsAvailable || (target.IsDrainedByShutdown && !HasAlternative(target, allTargets, requiredRole))
             ? new DrainDecision(DrainAction.Keep)
             : new DrainDecision(
                 DrainAction.Drain,
@@ -55,23 +59,27 @@ internal readonly record struct DrainDecision(DrainAction Action, CloseReason? R
     private static bool HasRequiredRole(
         TargetRole role,
         TargetState target,
-        IReadOnlyList<TargetState> all,
+        IReadOnlyList<TargetState> allTargets,
         SessionAttrs requiredRole
     ) =>
         requiredRole == SessionAttrs.PreferStandby
-            ? role.InRecovery || !all.Any(other => !ReferenceEquals(other, target) && other.MayBeStandby)
+            ? role.InRecovery || !allTargets.Any(other => !ReferenceEquals(other, target) && other.MayBeStandby)
             : role.Satisfies(requiredRole);
 
     /// <summary>
     /// The host is checked by HTTP, through a service that decides which host may be used, such as Patroni. As long as
     /// any host answers, another one may be promoted at any moment, and transactions committed here would be lost.
     /// </summary>
-    private static bool IsExternallyManaged(TargetState target, IReadOnlyList<TargetState> all) =>
-        target.Entry.Check.Method.Kind == CheckKind.Http && all.Any(other => other.HasResponded);
+    private static bool IsExternallyManaged(TargetState target, IReadOnlyList<TargetState> allTargets) =>
+        target.Entry.Check.Method.Kind == CheckKind.Http && allTargets.Any(other => other.HasResponded);
 
     /// <summary>New servers can be opened on another host, as far as dcp knows.</summary>
-    private static bool HasAlternative(TargetState target, IReadOnlyList<TargetState> all, SessionAttrs requiredRole) =>
-        all.Any(other =>
+    private static bool HasAlternative(
+        TargetState target,
+        IReadOnlyList<TargetState> allTargets,
+        SessionAttrs requiredRole
+    ) =>
+        allTargets.Any(other =>
             !ReferenceEquals(other, target)
             && other is { IsAvailable: true, ConsecutiveFailures: 0 }
             && (

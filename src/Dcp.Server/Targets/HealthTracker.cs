@@ -4,10 +4,11 @@ namespace Dcp.Server.Targets;
 
 /// <summary>
 /// Turns the results of checks into a state, as HAProxy does. A count goes up with each success and down with each
-/// failure, between 0 and rise + fall - 1. The target is up while the count is at least rise. A change of state moves
-/// the count to its limit. A new target is up, and its first check decides. No IO, no clock; one writer, any reader.
+/// failure, between 0 and rise + fall - 1. The target is up while the count is at least rise. When the state changes,
+/// the count jumps to 0 or to its maximum. A new target is up, and its first check decides. No IO, no clock; one
+/// writer, any reader.
 /// </summary>
-/// <param name="isDown">Checks of another kind have found the target down.</param>
+/// <param name="isDown">Start as down, because the previous check configuration found the target down.</param>
 internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
 {
     /// <summary>Number of results that are kept.</summary>
@@ -15,8 +16,8 @@ internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
 
     private readonly Queue<CheckResult> _history = new(HistoryLength);
     private int _score = isDown ? 0 : config.Rise;
-    private long _checks;
-    private long _failures;
+    private long _checkCount;
+    private long _failureCount;
     private long _failuresWhileUp;
     private long _downCount;
     private volatile HealthReport _report = isDown
@@ -43,17 +44,17 @@ internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
         if (_history.Count == HistoryLength)
             _history.Dequeue();
         _history.Enqueue(result);
-        _checks++;
+        _checkCount++;
         if (result.Passed)
         {
             // The first success confirms a target that was only assumed to be up.
-            _score = wasUp && _checks == 1 ? MaxScore : Math.Min(MaxScore, _score + 1);
+            _score = wasUp && _checkCount == 1 ? MaxScore : Math.Min(MaxScore, _score + 1);
             if (_score == config.Rise && !wasUp)
                 _score = MaxScore;
         }
         else
         {
-            _failures++;
+            _failureCount++;
             if (wasUp)
                 _failuresWhileUp++;
             _score = _score > config.Rise ? _score - 1 : 0;
@@ -70,16 +71,16 @@ internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
 
     private HealthReport CreateReport(bool isUp)
     {
-        var (state, streak, needed) = isUp
+        var (state, streak, requiredStreak) = isUp
             ? (_score == MaxScore ? HealthState.Up : HealthState.GoingDown, MaxScore - _score, config.Fall)
             : (_score == 0 ? HealthState.Down : HealthState.GoingUp, _score, config.Rise);
         return new HealthReport(
             state,
             streak,
-            needed,
+            requiredStreak,
             _score,
-            _checks,
-            _failures,
+            _checkCount,
+            _failureCount,
             _failuresWhileUp,
             _downCount,
             [.. _history]

@@ -1,14 +1,13 @@
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Finds a connection that should move to another target, after one has come back and the others still have its share.
+/// Finds a connection that should move to another target, when a recovered target has less than its share.
 /// </summary>
 internal static class Imbalance
 {
     /// <summary>
-    /// The target with the largest surplus and the one that lacks most, if the first can lose a connection and the
-    /// second has capacity for it. Null if all have their share, with a difference of at most one. So moving
-    /// connections one at a time comes to an end.
+    /// Finds the targets with the largest surplus and the largest deficit of connections. Returns null if they differ
+    /// by at most one, so that rebalancing terminates.
     /// </summary>
     internal static RebalanceMove? Find(ReadOnlySpan<Candidate> candidates)
     {

@@ -11,16 +11,16 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> query)
     internal bool HidesTimeline { get; private set; }
 
     /// <summary>The information about the host; null if it did not report its role.</summary>
-    /// <param name="reported">The parameters that the host reported at the login.</param>
+    /// <param name="loginParameters">The parameters that the host reported at the login.</param>
     /// <param name="queryRole">Query the role of an older server, which does not report it.</param>
     /// <param name="queryTimeline">Query the timeline, because another host may be a newer primary.</param>
     internal async Task<HostInfo?> RunAsync(
-        IEnumerable<KeyValuePair<string, string>> reported,
+        IEnumerable<KeyValuePair<string, string>> loginParameters,
         bool queryRole,
         bool queryTimeline
     )
     {
-        var knownRole = TargetRole.FromParameters(reported);
+        var knownRole = TargetRole.FromParameters(loginParameters);
         if (
             knownRole is null
             && queryRole

@@ -6,9 +6,9 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Checks one address for all targets that share it. Each round gives every target one result. That takes one check,
-/// for which the targets provide their databases in turn, and another one for each group of databases that answers
-/// differently. Runs on one reactor; its members may be called from any thread.
+/// Checks one address for all targets that share it. Each round gives every target one result. Usually one check
+/// suffices, using each target's database in turn. Targets that cannot share its result get further checks. Runs on one
+/// reactor; its members may be called from any thread.
 /// </summary>
 internal sealed class SharedCheck
 {
@@ -16,24 +16,24 @@ internal sealed class SharedCheck
     private readonly PoolerLog _log;
     private readonly string _name;
     private readonly List<CheckSubscription> _subscriptions = [];
-    private readonly CheckLoop? _checks;
-    private readonly CheckLoop? _agentChecks;
+    private readonly CheckLoop? _checkLoop;
+    private readonly CheckLoop? _agentLoop;
 
     /// <summary>The checks for the targets that are due; null before the first round.</summary>
-    private Task? _running;
+    private Task? _checkTask;
     private (AgentReply? Reply, CheckResult Result)? _lastAgentReply;
     private long _nextOrder;
 
-    /// <summary>The first target lends the checks its name.</summary>
+    /// <summary>Creates the check, which is named after its first target.</summary>
     internal SharedCheck(CheckKey key, TargetSet set, TargetState first)
     {
         var services = set.Services;
         (Key, _log, _name) = (key, services.Log, $"{set.Name}/{first.Name} {key.EndPoint}");
         _reactor = services.Reactors[(int)(first.HashKey % (ulong)services.Reactors.Count)];
         if (key.Config.IsEnabled)
-            _checks = new CheckLoop(_reactor, _name, RunRoundAsync, NextDelay, OnError);
+            _checkLoop = new CheckLoop(_reactor, _name, RunRoundAsync, NextDelay, OnError);
         if (key.Config.AgentPort is not null)
-            _agentChecks = new CheckLoop(
+            _agentLoop = new CheckLoop(
                 _reactor,
                 $"{_name} agent",
                 QueryAgentAsync,
@@ -49,7 +49,7 @@ internal sealed class SharedCheck
         _reactor.Post(() =>
         {
             _subscriptions.Add(subscription);
-            if (_running is not null)
+            if (_checkTask is not null)
                 _ = _log.WatchAsync(CheckDueAsync(), _name);
             if (_lastAgentReply is var (reply, result))
                 subscription.Observe(reply, result);
@@ -60,14 +60,14 @@ internal sealed class SharedCheck
     /// <summary>Starts the rounds, after the first target was added.</summary>
     internal void Start()
     {
-        _checks?.Start();
-        _agentChecks?.Start();
+        _checkLoop?.Start();
+        _agentLoop?.Start();
     }
 
     internal void Stop()
     {
-        _checks?.Stop();
-        _agentChecks?.Stop();
+        _checkLoop?.Stop();
+        _agentLoop?.Stop();
     }
 
     /// <summary>
@@ -76,7 +76,7 @@ internal sealed class SharedCheck
     internal void CheckSoon(CheckSubscription subscription)
     {
         _reactor.Post(() => subscription.LastUsedOrder = 0);
-        _checks?.CheckSoon();
+        _checkLoop?.CheckSoon();
     }
 
     /// <summary>Runs one check, within its time limit. Does not throw, whatever the target does.</summary>
@@ -108,7 +108,8 @@ internal sealed class SharedCheck
         return CheckDueAsync();
     }
 
-    private Task CheckDueAsync() => _running is { IsCompleted: false } ? _running : _running = CheckSequentiallyAsync();
+    private Task CheckDueAsync() =>
+        _checkTask is { IsCompleted: false } ? _checkTask : _checkTask = CheckSequentiallyAsync();
 
     /// <summary>Runs one check at a time, so that many databases cause no burst of logins.</summary>
     private async Task CheckSequentiallyAsync()

@@ -10,9 +10,9 @@ namespace Dcp.Server.Targets;
 internal sealed class SharedChecks
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<CheckKey, (SharedCheck Check, int Subscribers)> _all = [];
+    private readonly Dictionary<CheckKey, (SharedCheck Check, int SubscriberCount)> _checksByKey = [];
 
-    /// <summary>Starts the checks of a target, if it should have some and does not have those yet.</summary>
+    /// <summary>Starts a target's configured checks, unless they are already running.</summary>
     internal void Start(TargetSet set, TargetState target)
     {
         var (entry, config) = (target.Entry, target.Entry.Check);
@@ -27,7 +27,7 @@ internal sealed class SharedChecks
             endPoint,
             entry.Target,
             config,
-            entry.CheckProxy,
+            entry.CheckProxyProtocol,
             config.Method.Kind is CheckKind.Pgsql or CheckKind.Query ? access.Credentials.User : null,
             isDatabaseSpecific ? access.DbName : null
         );
@@ -36,11 +36,11 @@ internal sealed class SharedChecks
         Stop(target);
         lock (_gate)
         {
-            var (check, subscribers) = _all.GetValueOrDefault(key);
+            var (check, subscriberCount) = _checksByKey.GetValueOrDefault(key);
             check ??= new SharedCheck(key, set, target);
-            _all[key] = (check, subscribers + 1);
+            _checksByKey[key] = (check, subscriberCount + 1);
             check.Add(target.CheckSubscription = new CheckSubscription(check, set, target));
-            if (subscribers == 0)
+            if (subscriberCount == 0)
                 check.Start();
         }
     }
@@ -54,13 +54,13 @@ internal sealed class SharedChecks
         lock (_gate)
         {
             check.Remove(subscription);
-            if (_all[check.Key].Subscribers is > 1 and var subscribers)
+            if (_checksByKey[check.Key].SubscriberCount is > 1 and var subscriberCount)
             {
-                _all[check.Key] = (check, subscribers - 1);
+                _checksByKey[check.Key] = (check, subscriberCount - 1);
                 return;
             }
 
-            _all.Remove(check.Key);
+            _checksByKey.Remove(check.Key);
             check.Stop();
         }
     }

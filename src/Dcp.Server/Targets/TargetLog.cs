@@ -6,8 +6,8 @@ namespace Dcp.Server.Targets;
 internal static class TargetLog
 {
     /// <summary>Logs the role that a host has reported.</summary>
-    /// <param name="before">The host's last role; null if unknown.</param>
-    internal static void LogRole(PoolerLog log, TargetSet set, TargetState target, TargetRole? before)
+    /// <param name="previousRole">The host's last role; null if unknown.</param>
+    internal static void LogRole(PoolerLog log, TargetSet set, TargetState target, TargetRole? previousRole)
     {
         var successor = target.Successor;
         if (successor is not null && !ReferenceEquals(successor, target.LoggedSuccessor))
@@ -16,8 +16,13 @@ internal static class TargetLog
                     + $"but {successor.Name} has replaced it{FormatTimeline(successor)}: it gets no connections"
             );
         target.LoggedSuccessor = successor;
-        if (successor is null && before is { } old && target.Role is { } now && old.InRecovery != now.InRecovery)
-            log.Note($"server {set.Name}/{target.Name} is now a {now.Label}{FormatTimeline(target)}");
+        if (
+            successor is null
+            && previousRole is { } oldRole
+            && target.Role is { } newRole
+            && oldRole.InRecovery != newRole.InRecovery
+        )
+            log.Note($"server {set.Name}/{target.Name} is now a {newRole.Label}{FormatTimeline(target)}");
     }
 
     private static string FormatTimeline(TargetState target) =>
@@ -25,17 +30,17 @@ internal static class TargetLog
 
     internal static void LogHealthChange(PoolerLog log, TargetSet set, TargetState target, CheckResult result)
     {
-        var (active, backup) = (
-            set.Members.Count(other => other.IsUp && !other.Entry.Backup),
-            set.Members.Count(other => other.IsUp && other.Entry.Backup)
+        var (activeCount, backupCount) = (
+            set.Members.Count(other => other.IsUp && !other.Entry.IsBackup),
+            set.Members.Count(other => other.IsUp && other.Entry.IsBackup)
         );
         var name = $"{set.Name}/{target.Name}";
         var milliseconds = (long)result.Duration.TotalMilliseconds;
         if (target.IsUp)
-            log.TargetUp(name, result.Code, result.Info, milliseconds, active, backup, target.ActiveCount);
+            log.TargetUp(name, result.Code, result.Info, milliseconds, activeCount, backupCount, target.ActiveCount);
         else
-            log.TargetDown(name, result.Code, result.Info, milliseconds, active, backup, target.ActiveCount);
-        if (active + backup == 0)
+            log.TargetDown(name, result.Code, result.Info, milliseconds, activeCount, backupCount, target.ActiveCount);
+        if (activeCount + backupCount == 0)
             log.NoTarget(set.Name);
     }
 }

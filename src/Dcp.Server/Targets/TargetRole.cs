@@ -22,12 +22,12 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// The mode of dcp's own transactions on a standby, which rejects every query of a role whose transactions are
     /// serializable by default.
     /// </summary>
-    private const string StandbyMode = "ISOLATION LEVEL READ COMMITTED";
+    private const string StandbyIsolation = "ISOLATION LEVEL READ COMMITTED";
 
-    internal const string BeginOnStandby = $"BEGIN {StandbyMode}";
+    internal const string BeginOnStandby = $"BEGIN {StandbyIsolation}";
 
-    internal const string InHotStandby = "in_hot_standby";
-    internal const string ReadOnlyDefault = "default_transaction_read_only";
+    internal const string HotStandbyParameter = "in_hot_standby";
+    internal const string ReadOnlyParameter = "default_transaction_read_only";
 
     internal string Label =>
         InRecovery ? "standby"
@@ -49,15 +49,15 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// The role according to the parameters reported at login (PostgreSQL 14, CockroachDB 26.3); null if the server has
     /// to be asked.
     /// </summary>
-    internal static TargetRole? FromParameters(IEnumerable<KeyValuePair<string, string>> reported)
+    internal static TargetRole? FromParameters(IEnumerable<KeyValuePair<string, string>> loginParameters)
     {
         string? recovery = null;
         string? readOnly = null;
-        foreach (var (name, value) in reported)
+        foreach (var (name, value) in loginParameters)
         {
-            if (name == InHotStandby)
+            if (name == HotStandbyParameter)
                 recovery = value;
-            else if (name == ReadOnlyDefault)
+            else if (name == ReadOnlyParameter)
                 readOnly = value;
         }
 
@@ -73,7 +73,7 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// <summary>
     /// Lets a standby run these statements outside of a transaction block, whatever the role's default.
     /// </summary>
-    internal static string WrapForStandby(string sql) => $"SET TRANSACTION {StandbyMode};{sql}";
+    internal static string WrapForStandby(string sql) => $"SET TRANSACTION {StandbyIsolation};{sql}";
 
     internal static TargetRole Parse(string recovery, string readOnly) => new(IsOn(recovery), IsOn(readOnly));
 

@@ -24,7 +24,7 @@ internal sealed record TargetServices(
     /// <summary>
     /// The login for a monitor, whose password may have to be fetched; null with the reason if that fails.
     /// </summary>
-    internal Func<TargetEntry, Task<(CheckAccess? GetAccess, string? Problem)>>? GetLagAccess { get; init; }
+    internal Func<TargetEntry, Task<(CheckAccess? Access, string? Problem)>>? GetLagAccess { get; init; }
 
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
     internal Func<bool>? IsInUse { get; init; }

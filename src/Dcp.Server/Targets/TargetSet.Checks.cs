@@ -6,11 +6,11 @@ namespace Dcp.Server.Targets;
 /// <content>The targets and their state: configuration, names, health checks, and operators' commands.</content>
 internal sealed partial class TargetSet
 {
-    /// <summary>Time limit of a new connection for the lookup of a name that was known before.</summary>
+    /// <summary>How long a new connection waits for the lookup of a previously resolved name.</summary>
     private static readonly TimeSpan s_lookupTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TargetServices _services;
-    private Task? _resolving;
+    private Task? _resolveTask;
     private bool _hasHostNames;
     private long? _resolvedAt;
     private bool _isStarted;
@@ -23,7 +23,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             Balance = choice;
-            _allBackups = allBackups;
+            _usesAllBackups = allBackups;
             _entries = entries;
             _hasHostNames = entries.Any(entry => !entry.Target.IsUnix && !IPAddress.TryParse(entry.Target.Host, out _));
             List<TargetState> members = [];
@@ -93,13 +93,13 @@ internal sealed partial class TargetSet
             return Task.CompletedTask;
         lock (_gate)
         {
-            if (_resolving is null or { IsCompleted: true })
-                _resolving = ResolveAsync();
-            return _resolvedAt is null || _resolving.IsCompleted ? _resolving : WaitAsync(_resolving);
+            if (_resolveTask is null or { IsCompleted: true })
+                _resolveTask = ResolveAsync();
+            return _resolvedAt is null || _resolveTask.IsCompleted ? _resolveTask : WaitAsync(_resolveTask);
         }
 
-        async Task WaitAsync(Task resolving) =>
-            await resolving.WaitAsync(s_lookupTimeout, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        async Task WaitAsync(Task resolveTask) =>
+            await resolveTask.WaitAsync(s_lookupTimeout, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
@@ -121,16 +121,16 @@ internal sealed partial class TargetSet
     /// <summary>
     /// Changes the state or weight of a target, for all its addresses. False if there is no such name.
     /// </summary>
-    internal bool TrySetAdmin(string name, AdminState? state, Func<TargetEntry, double>? weight)
+    internal bool TrySetAdmin(string name, AdminState? state, Func<TargetEntry, double>? getWeight)
     {
-        var changed = Array.FindAll(_members, targetState => targetState.Name == name);
+        var targets = Array.FindAll(_members, targetState => targetState.Name == name);
         lock (_gate)
         {
-            foreach (var targetState in changed)
+            foreach (var targetState in targets)
             {
-                if (weight is not null)
+                if (getWeight is not null)
                 {
-                    targetState.WeightOverride = weight(targetState.Entry);
+                    targetState.WeightOverride = getWeight(targetState.Entry);
                     NeedsRebalance = true;
                 }
 
@@ -152,9 +152,9 @@ internal sealed partial class TargetSet
             UpdateUptime();
         }
 
-        foreach (var targetState in changed)
+        foreach (var targetState in targets)
             _services.OnChanged?.Invoke(targetState);
-        return changed.Length > 0;
+        return targets.Length > 0;
     }
 
     private static EndPoint? GetLiteralAddress(Target target) =>
@@ -206,21 +206,23 @@ internal sealed partial class TargetSet
     private async Task ResolveAsync()
     {
         var entries = _entries;
-        var found = await Task.WhenAll(entries.Select(entry => _services.Resolver.ResolveAsync(entry.Target).AsTask()))
+        var resolvedAddresses = await Task.WhenAll(
+                entries.Select(entry => _services.Resolver.ResolveAsync(entry.Target).AsTask())
+            )
             .ConfigureAwait(false);
         lock (_gate)
         {
             _resolvedAt = Clock.GetTimestamp();
             if (!ReferenceEquals(entries, _entries))
                 return;
-            var before = _members.ToLookup(targetState => targetState.Name);
+            var targetsByName = _members.ToLookup(targetState => targetState.Name);
             List<TargetState> members = [];
-            foreach (var (entry, endPoints) in entries.Zip(found))
+            foreach (var (entry, endPoints) in entries.Zip(resolvedAddresses))
             {
                 // If a lookup fails now, the name keeps its old addresses.
                 TargetState[] existing =
                 [
-                    .. before[entry.Name].Where(targetState => ReferenceEquals(targetState.Entry, entry)),
+                    .. targetsByName[entry.Name].Where(targetState => ReferenceEquals(targetState.Entry, entry)),
                 ];
                 if (endPoints.Count == 0)
                     members.AddRange(existing);
@@ -253,7 +255,7 @@ internal sealed partial class TargetSet
         // The result is ignored if the target was taken out of service or got another kind of check meanwhile.
         if (targetState.Admin == AdminState.Maint || !ReferenceEquals(health, targetState.Health))
             return;
-        var wasFailing = health.Report.Last is { Passed: false };
+        var wasFailing = health.Report.LastResult is { Passed: false };
         var change = health.Observe(result);
         targetState.HidesTimeline |= result.HidesTimeline;
         var hasChanged = result.HostInfo is { } info
@@ -289,7 +291,7 @@ internal sealed partial class TargetSet
             _services.OnReconfigured?.Invoke();
     }
 
-    /// <summary>Records the information that a host has reported. True if they are new.</summary>
+    /// <summary>Records the information that a host has reported. True if it has changed.</summary>
     internal bool UpdateHostInfo(TargetState targetState, HostInfo info)
     {
         var before = targetState.HostInfo;
@@ -300,7 +302,7 @@ internal sealed partial class TargetSet
         return hasChanged;
     }
 
-    /// <summary>Forgets the information about a host, because they may have changed. True if there were any.</summary>
+    /// <summary>Forgets the information about a host, because it may have changed. True if there was any.</summary>
     private bool ClearHostInfo(TargetState targetState)
     {
         if (targetState.HostInfo is null)
@@ -340,7 +342,7 @@ internal sealed partial class TargetSet
     internal void Observe(TargetState targetState, AgentReply reply)
     {
         var (wasUp, wasAvailable, hadCapacity) = (targetState.IsUp, targetState.IsAvailable, targetState.HasCapacity);
-        targetState.Agent = reply.MergeWith(targetState.Agent);
+        targetState.AgentReport = reply.MergeWith(targetState.AgentReport);
         if (wasUp == targetState.IsUp && wasAvailable == targetState.IsAvailable)
         {
             // Clients may be waiting for the capacity.

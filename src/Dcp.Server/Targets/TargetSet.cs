@@ -22,8 +22,8 @@ internal sealed partial class TargetSet
     private Candidate[] _candidates = [];
     private IReadOnlyList<TargetEntry> _entries = [];
     private SessionAttrs _requiredRole;
-    private bool _allBackups;
-    private long _order;
+    private bool _usesAllBackups;
+    private long _lastOrder;
 
     /// <param name="name">The name of the frontend or database, for the log.</param>
     internal TargetSet(
@@ -37,7 +37,7 @@ internal sealed partial class TargetSet
         Name = name;
         _services = services;
         Lag = new LagSubscription(this, services);
-        Rate = new RateCounter(Clock);
+        ConnectionRate = new RateCounter(Clock);
         Uptime = new Uptime(Clock);
         _random = random ?? Random.Shared;
         Configure(balance, entries, allBackups: false);
@@ -54,16 +54,16 @@ internal sealed partial class TargetSet
     internal TopologyTracker Topology { get; } = new();
 
     /// <summary>Time since which clients wait for a host with the required role (timestamp), or null.</summary>
-    internal long? ShortageSince { get; set; }
+    internal long? NoHostSince { get; set; }
 
     /// <summary>The rate of connections per second.</summary>
-    internal RateCounter Rate { get; }
+    internal RateCounter ConnectionRate { get; }
 
     /// <summary>The set is up while at least one target may get new connections.</summary>
     internal Uptime Uptime { get; }
 
     /// <summary>The largest number of simultaneous connections, over all targets.</summary>
-    internal int Peak { get; private set; }
+    internal int PeakConnections { get; private set; }
 
     private TimeProvider Clock => _services.Clock;
 
@@ -113,7 +113,7 @@ internal sealed partial class TargetSet
     /// <summary>A target has come back, and the connections are still distributed as without it.</summary>
     internal bool NeedsRebalance { get; private set; }
 
-    /// <summary>All targets have their fair share, unless one is still growing into it.</summary>
+    /// <summary>Records that all targets have their share. Rebalancing continues while one is in slow start.</summary>
     internal void OnBalanced()
     {
         lock (_gate)
@@ -130,7 +130,7 @@ internal sealed partial class TargetSet
     {
         lock (_gate)
         {
-            targetState.LastReachedOrder = ++_order;
+            targetState.LastReachedOrder = ++_lastOrder;
             targetState.SetUnreachable(null);
             if (targetState.ConsecutiveFailures == 0)
                 return;
@@ -141,14 +141,14 @@ internal sealed partial class TargetSet
     }
 
     /// <summary>Records a failed connection. Others are preferred for a while, and a check runs at once.</summary>
-    /// <param name="reason">The reason, for people.</param>
+    /// <param name="reason">The reason, for display.</param>
     internal void OnConnectFailed(TargetState targetState, string reason)
     {
         lock (_gate)
         {
             targetState.RecordConnectFailure(reason);
-            var avoid = s_initialAvoidTime * Math.Pow(2, Math.Min(targetState.ConsecutiveFailures - 1, 4));
-            targetState.AvoidUntil = Clock.GetTimestamp() + (long)(avoid.TotalSeconds * Clock.TimestampFrequency);
+            var avoidTime = s_initialAvoidTime * Math.Pow(2, Math.Min(targetState.ConsecutiveFailures - 1, 4));
+            targetState.AvoidUntil = Clock.GetTimestamp() + (long)(avoidTime.TotalSeconds * Clock.TimestampFrequency);
         }
 
         targetState.CheckSubscription?.CheckSoon();
@@ -243,13 +243,13 @@ internal sealed partial class TargetSet
     /// <summary>Counts a connection to the chosen target. Under the lock.</summary>
     private void RecordConnection(TargetState chosen)
     {
-        chosen.Acquire(++_order);
-        Rate.Increment();
+        chosen.Acquire(++_lastOrder);
+        ConnectionRate.Increment();
         var active = 0;
         foreach (var targetState in _members)
             active += targetState.ActiveCount;
-        if (active > Peak)
-            Peak = active;
+        if (active > PeakConnections)
+            PeakConnections = active;
     }
 
     /// <summary>Records that a target has come back. Under the lock.</summary>
@@ -266,15 +266,15 @@ internal sealed partial class TargetSet
     private int CollectCandidates(in BalanceRequest request, bool backups, out bool isFull)
     {
         var now = Clock.GetTimestamp();
-        var best = int.MaxValue;
+        var bestRank = int.MaxValue;
         var count = 0;
         isFull = false;
         foreach (var targetState in _members)
         {
             if (
-                targetState.Entry.Backup != backups
+                targetState.Entry.IsBackup != backups
                 || !targetState.IsAvailable
-                || request.Tried?.Contains(targetState) == true
+                || request.TriedTargets?.Contains(targetState) == true
             )
                 continue;
             if (!targetState.HasCapacity)
@@ -284,13 +284,13 @@ internal sealed partial class TargetSet
             }
 
             var rank = targetState.GetRank(request.RequiredRole, now);
-            if (rank > best)
+            if (rank > bestRank)
                 continue;
-            if (rank < best)
+            if (rank < bestRank)
                 count = 0;
-            best = rank;
+            bestRank = rank;
             _candidates[count++] = new Candidate(targetState, targetState.GetEffectiveWeight(Clock, now));
-            if (backups && !_allBackups)
+            if (backups && !_usesAllBackups)
                 break;
         }
 

@@ -13,14 +13,14 @@ internal sealed class TargetState
     /// <summary>The <see cref="UnreachableReason"/> of a host that accepts no connection and refuses none.</summary>
     internal const string Silent = "not responding";
 
-    /// <summary>The part of its weight that a target has directly after it has come back.</summary>
+    /// <summary>The fraction of its weight that a target has at the beginning of slow start.</summary>
     private const double SlowStartFloor = 0.01;
 
     private readonly TimeProvider _clock;
     private readonly TopologyTracker _topology;
-    private int _active;
-    private long _received;
-    private long _sent;
+    private int _activeCount;
+    private long _bytesReceived;
+    private long _bytesSent;
     private long _chosenAt = -1;
 
     /// <summary>Negative for none. Not nullable, because another thread could see half of a change as 0.</summary>
@@ -34,11 +34,11 @@ internal sealed class TargetState
         EndPoint = endPoint;
         _clock = clock;
         _topology = topology ?? new TopologyTracker();
-        Admin = entry.Disabled ? AdminState.Maint : AdminState.Ready;
+        Admin = entry.IsDisabled ? AdminState.Maint : AdminState.Ready;
         if (entry.Check.IsEnabled)
             Health = new HealthTracker(entry.Check);
         HashKey = ComputeHashKey(entry.Name, endPoint);
-        Rate = new RateCounter(clock);
+        ConnectionRate = new RateCounter(clock);
         Uptime = new Uptime(clock);
         UpdateUptime();
     }
@@ -53,11 +53,11 @@ internal sealed class TargetState
     /// <summary>The result of the checks; null if the target is not checked and counts as up.</summary>
     internal HealthTracker? Health { get; private set; }
 
-    /// <summary>Null while neither the target nor an agent is asked.</summary>
+    /// <summary>Null while neither health checks nor agent checks run.</summary>
     internal CheckSubscription? CheckSubscription { get; set; }
 
     /// <summary>The latest values from the agent; null if there were none.</summary>
-    internal AgentReply? Agent { get; set; }
+    internal AgentReply? AgentReport { get; set; }
 
     /// <summary>The result of the last request to the agent; null if there was none.</summary>
     internal CheckResult? AgentResult { get; set; }
@@ -73,19 +73,19 @@ internal sealed class TargetState
     }
 
     /// <summary>The number of connections, including those being opened.</summary>
-    internal int ActiveCount => Volatile.Read(ref _active);
+    internal int ActiveCount => Volatile.Read(ref _activeCount);
 
     /// <summary>The number of bytes received from it and sent to it.</summary>
-    internal (long Received, long Sent) Traffic => (Volatile.Read(ref _received), Volatile.Read(ref _sent));
+    internal (long Received, long Sent) Traffic => (Volatile.Read(ref _bytesReceived), Volatile.Read(ref _bytesSent));
 
     /// <summary>The largest number of simultaneous connections.</summary>
-    internal int Peak { get; private set; }
+    internal int PeakConnections { get; private set; }
 
     /// <summary>The number of times that it was chosen for a connection.</summary>
     internal long ChosenCount { get; private set; }
 
     /// <summary>The rate of connections per second.</summary>
-    internal RateCounter Rate { get; }
+    internal RateCounter ConnectionRate { get; }
 
     /// <summary>Counts the results of connections that are passed on unchanged.</summary>
     internal ProxyCounters Outcomes { get; } = new();
@@ -122,7 +122,7 @@ internal sealed class TargetState
         LastError = reason;
     }
 
-    /// <summary>The information that the host has reported; null if there are none.</summary>
+    /// <summary>The information that the host has reported; null if there is none.</summary>
     internal HostInfo? HostInfo => _topology.Current.GetInfo(this);
 
     /// <summary>The host's role, if known.</summary>
@@ -157,7 +157,7 @@ internal sealed class TargetState
     /// </summary>
     internal long? RecoveredAt { get; set; }
 
-    /// <summary>The policy's own state: the credit earned in earlier rounds.</summary>
+    /// <summary>The balancing policy's state: the credit that the target has earned in earlier selections.</summary>
     internal double Credit { get; set; }
 
     /// <summary>A number for the target in hashes, which is the same after a restart.</summary>
@@ -172,16 +172,16 @@ internal sealed class TargetState
             Math.Max(
                 (int)Admin,
                 Math.Max(
-                    (int)(Agent?.Admin ?? AdminState.Ready),
+                    (int)(AgentReport?.Admin ?? AdminState.Ready),
                     (int)(IsShuttingDown ? AdminState.Drain : AdminState.Ready)
                 )
             );
 
     /// <summary>Neither the checks nor the agent report a problem.</summary>
-    internal bool IsHealthy => Health?.Report.IsUp != false && Agent?.IsUp != false;
+    internal bool IsHealthy => Health?.Report.IsUp != false && AgentReport?.IsUp != false;
 
     /// <summary>The last check got a response, whatever its content.</summary>
-    internal bool HasResponded => Health?.Report.Last is { Passed: true } or { Code: "L7STS" };
+    internal bool HasResponded => Health?.Report.LastResult is { Passed: true } or { Code: "L7STS" };
 
     /// <summary>Existing connections may continue.</summary>
     internal bool IsUp => EffectiveAdmin != AdminState.Maint && IsHealthy && Successor is null;
@@ -198,7 +198,7 @@ internal sealed class TargetState
 
     /// <summary>The target is drained only because the host has announced its shutdown.</summary>
     internal bool IsDrainedByShutdown =>
-        IsShuttingDown && Admin == AdminState.Ready && (Agent?.Admin ?? AdminState.Ready) == AdminState.Ready;
+        IsShuttingDown && Admin == AdminState.Ready && (AgentReport?.Admin ?? AdminState.Ready) == AdminState.Ready;
 
     /// <summary>The host can be reached, and is a standby as far as dcp knows.</summary>
     internal bool MayBeStandby => IsAvailable && ConsecutiveFailures == 0 && Role?.InRecovery != false;
@@ -212,14 +212,14 @@ internal sealed class TargetState
     /// <summary>The standby's lag is above max_lag, or unknown. Without a limit, it is no longer measured.</summary>
     internal bool IsLagging => Lag.Status.IsExcluded && Entry.Lag is not null && Role is { InRecovery: true };
 
-    internal int MaxConn => Agent?.MaxConn ?? Entry.MaxConn;
+    internal int MaxConn => AgentReport?.MaxConn ?? Entry.MaxConn;
 
     internal bool HasCapacity => MaxConn == 0 || ActiveCount < MaxConn;
 
     /// <summary>Weight without slow start.</summary>
-    internal double ConfiguredWeight => (WeightOverride ?? Entry.Weight) * (Agent?.WeightPercent ?? 100) / 100.0;
+    internal double ConfiguredWeight => (WeightOverride ?? Entry.Weight) * (AgentReport?.WeightPercent ?? 100) / 100.0;
 
-    /// <summary>The current weight. After coming back, a target grows into its full weight.</summary>
+    /// <summary>The current weight. After a recovery, it rises to the full weight during slow start.</summary>
     internal double GetEffectiveWeight(TimeProvider clock, long now)
     {
         var slowStart = Entry.SlowStart;
@@ -250,29 +250,29 @@ internal sealed class TargetState
     /// </summary>
     internal bool Configure(TargetEntry entry)
     {
-        var before = Entry;
+        var previousEntry = Entry;
         Entry = entry;
-        if (before.Weight != entry.Weight)
+        if (previousEntry.Weight != entry.Weight)
             WeightOverride = null;
-        if (before.Check == entry.Check)
+        if (previousEntry.Check == entry.Check)
             return false;
         Health = entry.Check.IsEnabled ? new HealthTracker(entry.Check, isDown: Health?.Report.IsUp == false) : null;
         HidesTimeline = false;
         IsReadOnlyByDefault = null;
-        if (entry.Check.AgentPort != before.Check.AgentPort)
-            Agent = null;
+        if (entry.Check.AgentPort != previousEntry.Check.AgentPort)
+            AgentReport = null;
         return true;
     }
 
     internal void Acquire(long order)
     {
-        var active = Interlocked.Increment(ref _active);
-        if (active > Peak)
-            Peak = active;
+        var active = Interlocked.Increment(ref _activeCount);
+        if (active > PeakConnections)
+            PeakConnections = active;
         ChosenCount++;
         LastChosenOrder = order;
         Volatile.Write(ref _chosenAt, _clock.GetTimestamp());
-        Rate.Increment();
+        ConnectionRate.Increment();
     }
 
     /// <summary>Updates the times for up and down after a possible change.</summary>
@@ -288,11 +288,11 @@ internal sealed class TargetState
     /// <summary>Counts bytes. Any thread.</summary>
     internal void RecordTraffic(long received, long sent)
     {
-        Interlocked.Add(ref _received, received);
-        Interlocked.Add(ref _sent, sent);
+        Interlocked.Add(ref _bytesReceived, received);
+        Interlocked.Add(ref _bytesSent, sent);
     }
 
-    internal void Release() => Interlocked.Decrement(ref _active);
+    internal void Release() => Interlocked.Decrement(ref _activeCount);
 
     private static ulong ComputeHashKey(string name, EndPoint? endPoint)
     {

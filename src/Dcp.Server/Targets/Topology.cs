@@ -41,27 +41,30 @@ internal sealed class Topology
         return newest?.Target;
     }
 
-    /// <summary>The view after a host has reported new information.</summary>
+    /// <summary>The topology after a host has reported new information.</summary>
     /// <param name="order">A number that is higher in each call.</param>
     internal Topology With(TargetState target, HostInfo info, long order)
     {
-        var before = Find(target);
-        var promotionOrder = before switch
+        var previousEntry = Find(target);
+        var promotionOrder = previousEntry switch
         {
             _ when info.Role.InRecovery => 0,
             { Info.Role.InRecovery: true } => order,
-            _ => before?.PromotionOrder ?? 0,
+            _ => previousEntry?.PromotionOrder ?? 0,
         };
         // Some sources do not report the timeline. A known primary keeps its last one until another is reported.
-        if (info is { Timeline: 0, Role.InRecovery: false } && before is { Info.Role.InRecovery: false } previous)
+        if (
+            info is { Timeline: 0, Role.InRecovery: false }
+            && previousEntry is { Info.Role.InRecovery: false } previous
+        )
             info = info with { Timeline = previous.Info.Timeline, SystemId = previous.Info.SystemId };
         return new Topology(_requiredRole, [.. Except(target), new HostEntry(target, info, promotionOrder)]);
     }
 
-    /// <summary>The view without this host's information.</summary>
+    /// <summary>The topology without this host's information.</summary>
     internal Topology Without(TargetState target) => new(_requiredRole, [.. Except(target)]);
 
-    /// <summary>The view for these hosts and this required role.</summary>
+    /// <summary>The topology for these hosts and this required role.</summary>
     internal Topology WithTargets(SessionAttrs requiredRole, IReadOnlyList<TargetState> members) =>
         new(requiredRole, Array.FindAll(_hosts, host => members.Contains(host.Target)));
 

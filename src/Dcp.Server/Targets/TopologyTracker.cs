@@ -10,11 +10,11 @@ internal sealed class TopologyTracker
 {
     private readonly Lock _gate = new();
     private volatile Topology _current = Topology.Empty;
-    private long _order;
+    private long _updateCount;
 
     internal Topology Current => _current;
 
-    /// <summary>Records the information that a host has reported. True if they are new.</summary>
+    /// <summary>Records the information that a host has reported. True if it has changed.</summary>
     internal bool Update(TargetState target, HostInfo info)
     {
         lock (_gate)
@@ -22,7 +22,7 @@ internal sealed class TopologyTracker
             var before = _current.GetInfo(target);
             if (before == info)
                 return false;
-            _current = _current.With(target, info, ++_order);
+            _current = _current.With(target, info, ++_updateCount);
             return _current.GetInfo(target) != before;
         }
     }

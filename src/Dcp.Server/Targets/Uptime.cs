@@ -8,17 +8,17 @@ internal sealed class Uptime(TimeProvider clock)
     private readonly Lock _gate = new();
     private AdminState _state;
     private bool _isUp = true;
-    private long _since = clock.GetTimestamp();
+    private long _changedAt = clock.GetTimestamp();
     private TimeSpan _downtime;
     private long _downCount;
 
-    /// <summary>The time since it went up or down, or was drained or put in maintenance.</summary>
+    /// <summary>The time since the target or set went up or down, or was drained or put in maintenance.</summary>
     internal TimeSpan TimeSinceChange
     {
         get
         {
             lock (_gate)
-                return clock.GetElapsedTime(_since);
+                return clock.GetElapsedTime(_changedAt);
         }
     }
 
@@ -28,7 +28,7 @@ internal sealed class Uptime(TimeProvider clock)
         get
         {
             lock (_gate)
-                return _isUp ? _downtime : _downtime + clock.GetElapsedTime(_since);
+                return _isUp ? _downtime : _downtime + clock.GetElapsedTime(_changedAt);
         }
     }
 
@@ -44,10 +44,10 @@ internal sealed class Uptime(TimeProvider clock)
                 return;
             var now = clock.GetTimestamp();
             if (!_isUp)
-                _downtime += clock.GetElapsedTime(_since, now);
+                _downtime += clock.GetElapsedTime(_changedAt, now);
             if (_isUp && !isUp)
                 _downCount++;
-            (_isUp, _state, _since) = (isUp, state, now);
+            (_isUp, _state, _changedAt) = (isUp, state, now);
         }
     }
 }

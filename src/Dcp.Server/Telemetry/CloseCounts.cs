@@ -10,14 +10,14 @@ namespace Dcp.Server.Telemetry;
 internal sealed class CloseCounts
 {
     /// <summary>The entry for all reasons above the limit.</summary>
-    internal const string Other = "other";
+    internal const string OtherReason = "other";
 
     private const int MaxReasons = 100;
 
     private readonly ConcurrentDictionary<(CloseSide Side, string Reason), StrongBox<long>> _counts = new();
 
     /// <summary>By side and reason.</summary>
-    internal IEnumerable<(CloseSide Side, string Reason, long Increment)> All =>
+    internal IEnumerable<(CloseSide Side, string Reason, long Count)> All =>
         _counts
             .Select(entry => (entry.Key.Side, entry.Key.Reason, Volatile.Read(ref entry.Value.Value)))
             .OrderBy(entry => entry.Side)
@@ -29,6 +29,6 @@ internal sealed class CloseCounts
     {
         if (_counts.TryGetValue((side, reason), out var existing))
             return existing;
-        return _counts.GetOrAdd((side, _counts.Count < MaxReasons ? reason : Other), _ => new StrongBox<long>());
+        return _counts.GetOrAdd((side, _counts.Count < MaxReasons ? reason : OtherReason), _ => new StrongBox<long>());
     }
 }

@@ -82,6 +82,6 @@ internal sealed partial record CloseReason
         if (length == text.Length)
             return text;
         var label = text[..length].TrimEnd(' ', '(', '-', '=', ',');
-        return label.Length > 0 ? label : CloseCounts.Other;
+        return label.Length > 0 ? label : CloseCounts.OtherReason;
     }
 }

@@ -7,13 +7,13 @@ internal sealed class ConnectionIds
 {
     private const double GoldenRatio = 0.618033988749895;
 
-    private long _last;
+    private long _lastId;
 
-    internal long Next() => Interlocked.Increment(ref _last);
+    internal long Next() => Interlocked.Increment(ref _lastId);
 
     /// <summary>
-    /// A connection's own place between 0 and 1. Multiples of the golden ratio spread connections evenly, whenever they
-    /// were made.
+    /// A fixed value between 0 and 1 for a connection. Multiples of the golden ratio spread connections evenly,
+    /// whenever they were made.
     /// </summary>
     internal static double GetJitter(long id) => id * GoldenRatio % 1;
 }

@@ -11,10 +11,10 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     internal long Queries;
 
     /// <summary>Bytes from clients to servers.</summary>
-    internal long Received;
+    internal long BytesReceived;
 
     /// <summary>Bytes from servers to clients.</summary>
-    internal long Sent;
+    internal long BytesSent;
 
     /// <summary>Time spent in transactions, in queries, and waiting for a server, in clock ticks.</summary>
     internal long TransactionTime;
@@ -33,7 +33,7 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     /// Statements that were sent again after 40001, those that then succeeded, and failures that were reported to
     /// clients.
     /// </summary>
-    internal long Retries;
+    internal long StatementRetries;
     internal long RetriesSucceeded;
     internal long RetriesExhausted;
 
@@ -89,8 +89,8 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.ServerAssignments += Volatile.Read(ref ServerAssignments);
         sum.Transactions += Volatile.Read(ref Transactions);
         sum.Queries += Volatile.Read(ref Queries);
-        sum.Received += Volatile.Read(ref Received);
-        sum.Sent += Volatile.Read(ref Sent);
+        sum.BytesReceived += Volatile.Read(ref BytesReceived);
+        sum.BytesSent += Volatile.Read(ref BytesSent);
         sum.TransactionTime += Volatile.Read(ref TransactionTime);
         sum.QueryTime += Volatile.Read(ref QueryTime);
         sum.WaitTime += Volatile.Read(ref WaitTime);
@@ -102,7 +102,7 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.Subscriptions += Volatile.Read(ref Subscriptions);
         sum.Notifications += Volatile.Read(ref Notifications);
         sum.ClientLogins += Volatile.Read(ref ClientLogins);
-        sum.Retries += Volatile.Read(ref Retries);
+        sum.StatementRetries += Volatile.Read(ref StatementRetries);
         sum.RetriesSucceeded += Volatile.Read(ref RetriesSucceeded);
         sum.RetriesExhausted += Volatile.Read(ref RetriesExhausted);
         sum.TransactionRetries += Volatile.Read(ref TransactionRetries);

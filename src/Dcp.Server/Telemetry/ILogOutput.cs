@@ -5,7 +5,7 @@ namespace Dcp.Server.Telemetry;
 /// <summary>Additional functions of a logger that writes to files.</summary>
 internal interface ILogOutput
 {
-    /// <summary>The list of problems, with lost log lines. Other parts of dcp add theirs.</summary>
+    /// <summary>The process's problem list, to which the logger reports lost lines.</summary>
     Problems Problems { get; }
 
     /// <summary>
@@ -14,5 +14,5 @@ internal interface ILogOutput
     void Reopen();
 
     /// <summary>Applies the log's level and destinations, which SET and RELOAD may change.</summary>
-    void Configure(PoolerSettings before, PoolerSettings now);
+    void Configure(PoolerSettings oldSettings, PoolerSettings newSettings);
 }

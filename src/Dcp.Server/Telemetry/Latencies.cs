@@ -9,12 +9,12 @@ internal sealed class Latencies(LatencyBuckets buckets)
     private readonly LatencyHistogram?[] _byKind = new LatencyHistogram?[5];
 
     /// <summary>
-    /// Transactions of one query that had a server at once. This is the usual kind, and both of its latencies are the
-    /// same.
+    /// Single-query transactions that did not wait for a server. In this common case, the server and total latencies
+    /// are equal.
     /// </summary>
-    private LatencyHistogram? _singleQuery;
+    private LatencyHistogram? _singleQueryHistogram;
 
-    /// <summary>The number of clients that had a server at once.</summary>
+    /// <summary>The number of clients that got a server without waiting.</summary>
     private long _zeroWaits;
 
     /// <summary>Records a duration. On the reactor.</summary>
@@ -28,13 +28,14 @@ internal sealed class Latencies(LatencyBuckets buckets)
     }
 
     /// <summary>Records the same duration for queries and their whole transactions. On the reactor.</summary>
-    internal void RecordSingleQuery(long ticks, int count) => GetOrCreate(ref _singleQuery).Record(ticks, count);
+    internal void RecordSingleQuery(long ticks, int count) =>
+        GetOrCreate(ref _singleQueryHistogram).Record(ticks, count);
 
     internal void AddTo(LatencyKind kind, LatencyStats stats)
     {
         Volatile.Read(ref _byKind[(int)kind])?.AddTo(stats);
         if (kind is LatencyKind.Server or LatencyKind.Total)
-            Volatile.Read(ref _singleQuery)?.AddTo(stats);
+            Volatile.Read(ref _singleQueryHistogram)?.AddTo(stats);
         else if (kind == LatencyKind.Wait)
             stats.AddZeros(Volatile.Read(ref _zeroWaits));
     }

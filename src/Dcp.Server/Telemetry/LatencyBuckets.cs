@@ -12,7 +12,7 @@ internal sealed class LatencyBuckets
 
     internal const int PerDoubling = 1 << Schema;
 
-    /// <summary>Bound 0 is 2^First seconds. Smaller values are not distinguished.</summary>
+    /// <summary>Bound 0 is 2^MinExponent seconds. Smaller values are not distinguished.</summary>
     internal const int MinExponent = -20;
 
     private const int MaxExponent = 12;
@@ -54,7 +54,7 @@ internal sealed class LatencyBuckets
     }
 
     /// <summary>The bound in seconds.</summary>
-    internal static double Seconds(int bound) => Math.Pow(2, MinExponent + ((double)bound / PerDoubling));
+    internal static double BoundSeconds(int bound) => Math.Pow(2, MinExponent + ((double)bound / PerDoubling));
 
     /// <summary>The bucket for a duration, calculated because a table would take more cache lines.</summary>
     internal int IndexOf(long ticks)

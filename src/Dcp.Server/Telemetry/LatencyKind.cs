@@ -9,7 +9,7 @@ internal enum LatencyKind
     /// <summary>A client's wait for a server. A server that is free at once counts as no wait.</summary>
     Wait,
 
-    /// <summary>The time from sending a query to the server to the end of its answer.</summary>
+    /// <summary>The time from sending a query to the server to the end of its response.</summary>
     Server,
 
     /// <summary>

@@ -23,7 +23,7 @@ internal sealed class LatencyStats
         SumSeconds += sumSeconds;
     }
 
-    /// <summary>Adds values of no time.</summary>
+    /// <summary>Adds durations of zero.</summary>
     internal void AddZeros(long count)
     {
         _counts[0] += count;
@@ -56,6 +56,6 @@ internal sealed class LatencyStats
                 break;
         }
 
-        return LatencyBuckets.Seconds(Math.Min(i, LatencyBuckets.BoundCount - 1));
+        return LatencyBuckets.BoundSeconds(Math.Min(i, LatencyBuckets.BoundCount - 1));
     }
 }

@@ -11,7 +11,7 @@ internal sealed partial class PoolerLog
 
     private void Closed(CloseSide side, string who, CloseReason reason, long seconds, bool isQuiet)
     {
-        Closes.Increment(side, reason.Label);
+        CloseCounts.Increment(side, reason.Label);
         LogClosed(GetLevel(!isQuiet && connections().Disconnections), who, reason.Text, seconds);
     }
 }

@@ -14,5 +14,5 @@ internal sealed partial class PoolerLog
     internal void Reopen() => _output?.Reopen();
 
     /// <inheritdoc cref="ILogOutput.Configure"/>
-    internal void Configure(PoolerSettings before, PoolerSettings now) => _output?.Configure(before, now);
+    internal void Configure(PoolerSettings before, PoolerSettings after) => _output?.Configure(before, after);
 }

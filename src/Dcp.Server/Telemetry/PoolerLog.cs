@@ -18,7 +18,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
         CloseEvent = 2;
 
     /// <summary>The reasons for closed connections so far.</summary>
-    internal CloseCounts Closes { get; } = new();
+    internal CloseCounts CloseCounts { get; } = new();
 
     /// <param name="isQuiet">Log the line only with <c>verbose</c>.</param>
     internal void ClientLogin(
@@ -108,7 +108,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     [LoggerMessage(EventId = 4, Message = "{Who} new connection to server (from {From})")]
     private partial void LogServerConnected(LogLevel level, string who, string from);
 
-    /// <summary>Logs an attempt, whose end may take until server_connect_timeout.</summary>
+    /// <summary>Logs the start of a connection attempt, which may take up to server_connect_timeout.</summary>
     [LoggerMessage(EventId = 65, Level = LogLevel.Debug, Message = "{Who} connecting to {Address}")]
     internal partial void ServerConnecting(string who, EndPoint address);
 
@@ -190,7 +190,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     );
 
     [LoggerMessage(EventId = 18, Level = LogLevel.Information, Message = "registered new auto-database: {Database}")]
-    internal partial void AutoDatabase(string database);
+    internal partial void AutoDatabaseAdded(string database);
 
     [LoggerMessage(
         EventId = 40,

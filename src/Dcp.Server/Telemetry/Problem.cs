@@ -36,7 +36,7 @@ internal enum ProblemKind
     /// <summary>Clients of a database wait, because none of its hosts has the required role.</summary>
     Hosts,
 
-    /// <summary>The configuration was changed and cannot be used: the one before is still in use.</summary>
+    /// <summary>The configuration was changed and cannot be used: the previous one is still in use.</summary>
     Config,
 
     /// <summary>A password_command fails: there is no password for new server connections.</summary>
@@ -45,7 +45,7 @@ internal enum ProblemKind
     /// <summary>A large share of a busy pool's transactions cause a state probe or a reset.</summary>
     State,
 
-    /// <summary>A server that counted as clean had state of a client.</summary>
+    /// <summary>A server that was considered clean still had a client's session state.</summary>
     Audit,
 
     /// <summary>Logins fail: those of clients, those of dcp to the database, or auth_query.</summary>
@@ -54,7 +54,7 @@ internal enum ProblemKind
     /// <summary>Clients wait for a server, and the database is not known to be the reason.</summary>
     Pool,
 
-    /// <summary>Clients wait for a server, and the servers in use work in the database.</summary>
+    /// <summary>Clients wait for a server, and the servers in use are busy running statements.</summary>
     Busy,
 
     /// <summary>A client is idle in a transaction.</summary>

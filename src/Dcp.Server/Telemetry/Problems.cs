@@ -10,8 +10,8 @@ internal sealed class Problems(TimeProvider clock)
     private const int MaxPastProblems = 100;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(ProblemKind, string), Problem> _all = [];
-    private readonly long[] _counts = new long[Enum.GetValues<ProblemKind>().Length];
+    private readonly Dictionary<(ProblemKind, string), Problem> _problems = [];
+    private readonly long[] _totalsByKind = new long[Enum.GetValues<ProblemKind>().Length];
 
     /// <summary>Present problems first, then the latest past ones.</summary>
     internal IReadOnlyList<Problem> All
@@ -21,7 +21,7 @@ internal sealed class Problems(TimeProvider clock)
             lock (_lock)
                 return
                 [
-                    .. _all
+                    .. _problems
                         .Values.OrderBy(problem => problem.Until is not null)
                         .ThenByDescending(problem => problem.Since),
                 ];
@@ -34,21 +34,21 @@ internal sealed class Problems(TimeProvider clock)
     internal long GetTotalCount(ProblemKind kind)
     {
         lock (_lock)
-            return _counts[(int)kind];
+            return _totalsByKind[(int)kind];
     }
 
     /// <summary>The problem exists now.</summary>
     internal bool IsActive(ProblemKind kind, string subject)
     {
         lock (_lock)
-            return _all.TryGetValue((kind, subject), out var existing) && existing.Until is null;
+            return _problems.TryGetValue((kind, subject), out var existing) && existing.Until is null;
     }
 
     /// <summary>The number of present problems of this kind.</summary>
     internal int GetActiveCount(ProblemKind kind)
     {
         lock (_lock)
-            return _all.Values.Count(problem => problem.Kind == kind && problem.Until is null);
+            return _problems.Values.Count(problem => problem.Kind == kind && problem.Until is null);
     }
 
     /// <summary>Notes an occurrence of a problem.</summary>
@@ -61,16 +61,21 @@ internal sealed class Problems(TimeProvider clock)
             text = $"{text} {advice}";
         lock (_lock)
         {
-            _counts[(int)kind] += count;
-            if (_all.TryGetValue((kind, subject), out var existing) && existing.Until is null)
+            _totalsByKind[(int)kind] += count;
+            if (_problems.TryGetValue((kind, subject), out var existing) && existing.Until is null)
             {
-                _all[(kind, subject)] = existing with { Text = text, Advice = advice, Count = existing.Count + count };
+                _problems[(kind, subject)] = existing with
+                {
+                    Text = text,
+                    Advice = advice,
+                    Count = existing.Count + count,
+                };
                 return false;
             }
 
-            if (existing is null && _all.Count >= MaxPastProblems)
+            if (existing is null && _problems.Count >= MaxPastProblems)
                 EvictOldest();
-            _all[(kind, subject)] = new Problem(kind, subject, text, clock.GetUtcNow(), null, count)
+            _problems[(kind, subject)] = new Problem(kind, subject, text, clock.GetUtcNow(), null, count)
             {
                 Advice = advice,
             };
@@ -84,9 +89,9 @@ internal sealed class Problems(TimeProvider clock)
     {
         lock (_lock)
         {
-            if (!_all.TryGetValue((kind, subject), out var existing) || existing.Until is not null)
+            if (!_problems.TryGetValue((kind, subject), out var existing) || existing.Until is not null)
                 return false;
-            _all[(kind, subject)] = existing with { Until = clock.GetUtcNow() };
+            _problems[(kind, subject)] = existing with { Until = clock.GetUtcNow() };
             return true;
         }
     }
@@ -94,7 +99,7 @@ internal sealed class Problems(TimeProvider clock)
     /// <summary>Forgets the oldest past problem. Present ones stay, however many there are.</summary>
     private void EvictOldest()
     {
-        if (_all.Values.Where(problem => problem.Until is not null).MinBy(problem => problem.Since) is { } oldest)
-            _all.Remove((oldest.Kind, oldest.Subject));
+        if (_problems.Values.Where(problem => problem.Until is not null).MinBy(problem => problem.Since) is { } oldest)
+            _problems.Remove((oldest.Kind, oldest.Subject));
     }
 }

@@ -25,9 +25,9 @@ internal sealed class ProxyCounters
     /// Times of sessions that had a server: until it was chosen, from then until the connection was established, and
     /// from accept to end.
     /// </summary>
-    internal SlidingAverage Queue { get; } = new();
+    internal SlidingAverage QueueTime { get; } = new();
 
-    internal SlidingAverage Connect { get; } = new();
+    internal SlidingAverage ConnectTime { get; } = new();
 
-    internal SlidingAverage Total { get; } = new();
+    internal SlidingAverage TotalTime { get; } = new();
 }

@@ -1,16 +1,15 @@
 namespace Dcp.Server.Telemetry;
 
 /// <summary>
-/// Counts events and returns the number within the last second, as HAProxy does: those of the present second, and a
-/// part of the previous one's that depends on how much of it is within the last second. Any thread; no lock, no
-/// allocation.
+/// Counts events and returns the number within the last second, as HAProxy does: the current second's count, plus the
+/// previous second's weighted by its overlap with that window. Any thread; no lock, no allocation.
 /// </summary>
 internal sealed class RateCounter(TimeProvider clock)
 {
     /// <summary>The size of each of the two counts. A larger number of events in a second is cut off.</summary>
-    private const int Bits = 20;
+    private const int CountBits = 20;
 
-    private const long MaxCount = (1L << Bits) - 1;
+    private const long MaxCount = (1L << CountBits) - 1;
 
     /// <summary>
     /// From the top: the number of the present second, the events of the previous one, and those of the present one. A
@@ -30,7 +29,7 @@ internal sealed class RateCounter(TimeProvider clock)
             var now = clock.GetTimestamp();
             var state = AdvanceTo(Volatile.Read(ref _state), GetSecond(now));
             var elapsedFraction = (double)(now % clock.TimestampFrequency) / clock.TimestampFrequency;
-            return (state & MaxCount) + (long)(((state >> Bits) & MaxCount) * (1 - elapsedFraction));
+            return (state & MaxCount) + (long)(((state >> CountBits) & MaxCount) * (1 - elapsedFraction));
         }
     }
 
@@ -50,18 +49,18 @@ internal sealed class RateCounter(TimeProvider clock)
         }
     }
 
-    private long GetSecond(long now) => (now / clock.TimestampFrequency) & ((1L << (62 - (2 * Bits))) - 1);
+    private long GetSecond(long now) => (now / clock.TimestampFrequency) & ((1L << (62 - (2 * CountBits))) - 1);
 
     /// <summary>The state in this second.</summary>
     private static long AdvanceTo(long state, long second)
     {
-        var last = state >> (2 * Bits);
-        if (last == second)
+        var stateSecond = state >> (2 * CountBits);
+        if (stateSecond == second)
             return state;
 
         // A thread with a slightly older time counts in the newer second.
-        if (last == second + 1)
+        if (stateSecond == second + 1)
             return state;
-        return (second << (2 * Bits)) | (last + 1 == second ? (state & MaxCount) << Bits : 0);
+        return (second << (2 * CountBits)) | (stateSecond + 1 == second ? (state & MaxCount) << CountBits : 0);
     }
 }

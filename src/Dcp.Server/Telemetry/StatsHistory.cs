@@ -27,24 +27,24 @@ internal sealed class StatsHistory
     }
 
     /// <summary>The averages of one database, from its present stats.</summary>
-    internal long[] Average(string database, long[] now)
+    internal long[] Average(string database, long[] currentStats)
     {
         var older = _older;
-        var before = older.Stats.TryGetValue(database, out var known) ? known : StatsValues.Empty;
-        return StatsValues.Average(now, before, _clock.GetElapsedTime(older.At));
+        var before = older.Stats.TryGetValue(database, out var olderStats) ? olderStats : StatsValues.Empty;
+        return StatsValues.Average(currentStats, before, _clock.GetElapsedTime(older.At));
     }
 
     /// <summary>The averages over several databases.</summary>
-    internal long[] Average(IReadOnlyDictionary<string, long[]> now)
+    internal long[] Average(IReadOnlyDictionary<string, long[]> currentStats)
     {
         var older = _older;
         var sum = StatsValues.Empty;
         var before = StatsValues.Empty;
-        foreach (var (database, stats) in now)
+        foreach (var (database, stats) in currentStats)
         {
             StatsValues.Add(sum, stats);
-            if (older.Stats.TryGetValue(database, out var known))
-                StatsValues.Add(before, known);
+            if (older.Stats.TryGetValue(database, out var olderStats))
+                StatsValues.Add(before, olderStats);
         }
 
         return StatsValues.Average(sum, before, _clock.GetElapsedTime(older.At));

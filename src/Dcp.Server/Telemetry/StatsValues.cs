@@ -83,24 +83,24 @@ internal static class StatsValues
             counters.ServerAssignments,
             counters.Transactions,
             counters.Queries,
-            counters.Received,
-            counters.Sent,
-            Microseconds(counters.TransactionTime, clock),
-            Microseconds(counters.QueryTime, clock),
-            Microseconds(counters.WaitTime, clock),
+            counters.BytesReceived,
+            counters.BytesSent,
+            ToMicroseconds(counters.TransactionTime, clock),
+            ToMicroseconds(counters.QueryTime, clock),
+            ToMicroseconds(counters.WaitTime, clock),
             counters.ClientParses,
             counters.ServerParses,
             counters.Binds,
             counters.ClientLogins,
-            Microseconds(counters.ClientTransactionTime, clock),
-            Microseconds(counters.ClientQueryTime, clock),
+            ToMicroseconds(counters.ClientTransactionTime, clock),
+            ToMicroseconds(counters.ClientQueryTime, clock),
         ];
 
     /// <summary>
     /// The averages between two moments: times per transaction, query or assignment, and everything else per second.
     /// Rounded down, as in PgBouncer. Values may have become smaller, because those of a removed pool are gone.
     /// </summary>
-    internal static long[] Average(long[] now, long[] before, TimeSpan elapsed)
+    internal static long[] Average(long[] current, long[] before, TimeSpan elapsed)
     {
         var average = Empty;
         if (elapsed <= TimeSpan.Zero)
@@ -118,9 +118,10 @@ internal static class StatsValues
 
         return average;
 
-        long PerEvent(int time, int count) => Delta(count) is > 0 and var times ? Delta(time) / times : 0;
+        long PerEvent(int timeIndex, int countIndex) =>
+            Delta(countIndex) is > 0 and var events ? Delta(timeIndex) / events : 0;
 
-        long Delta(int index) => Math.Max(0, now[index] - before[index]);
+        long Delta(int index) => Math.Max(0, current[index] - before[index]);
     }
 
     /// <summary>The line with averages that is logged after each period.</summary>
@@ -137,6 +138,6 @@ internal static class StatsValues
             sum[i] += stats[i];
     }
 
-    private static long Microseconds(long ticks, TimeProvider clock) =>
+    private static long ToMicroseconds(long ticks, TimeProvider clock) =>
         (long)((Int128)ticks * 1_000_000 / clock.TimestampFrequency);
 }

@@ -12,7 +12,7 @@ internal static class TlsNames
     internal static string Describe(TlsConnection connection) =>
         $"{FormatVersion(connection.Protocol)}/{TlsSettingsParser.GetOpenSslName(connection.CipherSuite)}";
 
-    /// <summary>The same for any connection; empty without TLS.</summary>
+    /// <summary>The TLS version and cipher of any connection; empty without TLS.</summary>
     internal static string Describe(Connection connection) =>
         connection is TlsConnection encrypted ? Describe(encrypted) : "";
 

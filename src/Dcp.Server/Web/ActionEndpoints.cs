@@ -62,13 +62,14 @@ internal sealed class ActionEndpoints(IPoolerControl control)
             "weight" => SetTargetCommand.ParseWeight(value) is { } weight
                 ? SetTarget(name, null, weight)
                 : $"the weight must be {SetTargetCommand.AllowedWeights}",
-            "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" => Find(name) is { } database
+            "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" => FindDatabase(name) is { } database
                 ? await RunOnDatabaseAsync(action, database)
                 : $"no such database: {name}",
             _ => $"no such action: {action}",
         };
 
-    private Database? Find(string name) => Host.Registry.Databases.FirstOrDefault(database => database.Name == name);
+    private Database? FindDatabase(string name) =>
+        Host.Registry.Databases.FirstOrDefault(database => database.Name == name);
 
     private string? PauseAll()
     {
@@ -117,11 +118,11 @@ internal sealed class ActionEndpoints(IPoolerControl control)
         return null;
     }
 
-    private string? SetTarget(string path, AdminState? state, Func<TargetEntry, double>? weight)
+    private string? SetTarget(string path, AdminState? state, Func<TargetEntry, double>? getWeight)
     {
         var slash = path.IndexOf('/', StringComparison.Ordinal);
         return slash < 1 ? "specify the target as owner/name"
-            : TargetSets.TrySet(control, path[..slash], path[(slash + 1)..], state, weight) ? null
+            : TargetSets.TryUpdateTarget(control, path[..slash], path[(slash + 1)..], state, getWeight) ? null
             : $"no such target: {path}";
     }
 

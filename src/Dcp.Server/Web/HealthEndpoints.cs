@@ -5,8 +5,8 @@ namespace Dcp.Server.Web;
 
 /// <summary>
 /// Answers supervisors and load balancers, without a login. <c>/health</c>: the process and each of its reactors
-/// respond. <c>/ready</c>: dcp should get new clients. That is not so during a shutdown, while one of its addresses is
-/// drained, or if no user can log in. Neither depends on the database.
+/// respond. <c>/ready</c>: dcp should get new clients. It fails during a shutdown, while an address is drained, or if
+/// no user can log in. Neither endpoint depends on the database.
 /// </summary>
 internal sealed class HealthEndpoints(IPoolerControl control, TimeProvider clock)
 {

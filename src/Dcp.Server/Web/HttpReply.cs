@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Dcp.Server.Web;
 
-/// <summary>Writes complete answers, and reads small JSON bodies of requests.</summary>
+/// <summary>Writes complete responses, and reads small JSON bodies of requests.</summary>
 internal static class HttpReply
 {
-    internal const string Json = "application/json";
+    internal const string JsonContentType = "application/json";
 
     internal const int MaxBodySize = 8 * 1024;
 
@@ -17,16 +17,16 @@ internal static class HttpReply
         return WriteBytesAsync(context, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text));
     }
 
-    internal static async Task WriteBytesAsync(HttpContext context, string type, ReadOnlyMemory<byte> bytes)
+    internal static async Task WriteBytesAsync(HttpContext context, string contentType, ReadOnlyMemory<byte> bytes)
     {
-        context.Response.ContentType = type;
+        context.Response.ContentType = contentType;
         context.Response.ContentLength = bytes.Length;
         if (!HttpMethods.IsHead(context.Request.Method))
             await context.Response.Body.WriteAsync(bytes, context.RequestAborted);
     }
 
     internal static Task WriteObjectAsync(HttpContext context, Action<Utf8JsonWriter> writeMembers) =>
-        WriteBytesAsync(context, Json, JsonObjects.Write(writeMembers));
+        WriteBytesAsync(context, JsonContentType, JsonObjects.Write(writeMembers));
 
     /// <summary><c>{"ok": …, "message": …}</c></summary>
     internal static Task WriteMessageAsync(HttpContext context, int status, string message)
@@ -39,14 +39,20 @@ internal static class HttpReply
         });
     }
 
-    /// <summary>The texts in the body, by name. Null if it is not a flat JSON object; an error was then sent.</summary>
+    /// <summary>
+    /// Reads the body's string properties. If it is not a flat JSON object, sends an error and returns null.
+    /// </summary>
     internal static async Task<IReadOnlyDictionary<string, string>?> ReadBodyAsync(HttpContext context)
     {
         // A form on another site cannot send this type without permission.
-        var type = context.Request.ContentType?.Split(';')[0].Trim();
-        if (!Json.Equals(type, StringComparison.OrdinalIgnoreCase))
+        var contentType = context.Request.ContentType?.Split(';')[0].Trim();
+        if (!JsonContentType.Equals(contentType, StringComparison.OrdinalIgnoreCase))
         {
-            await WriteMessageAsync(context, StatusCodes.Status415UnsupportedMediaType, $"the body must be {Json}");
+            await WriteMessageAsync(
+                context,
+                StatusCodes.Status415UnsupportedMediaType,
+                $"the body must be {JsonContentType}"
+            );
             return null;
         }
 
@@ -56,7 +62,7 @@ internal static class HttpReply
         while (await context.Request.Body.ReadAsync(chunk, context.RequestAborted) is > 0 and var length)
         {
             // The body is still read to its end. Otherwise a client that is sending would find its connection closed,
-            // and no answer.
+            // and get no response.
             isTooLong |= body.Length + length > MaxBodySize;
             if (!isTooLong)
                 body.Write(chunk, 0, length);

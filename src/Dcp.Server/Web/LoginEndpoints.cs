@@ -43,7 +43,7 @@ internal sealed class LoginEndpoints(WebAccess access, IPoolerControl control)
         {
             json.WriteString("name", identity.Name);
             json.WriteString("role", identity.Role.ToLabel());
-            json.WriteString("csrf", identity.Session?.Csrf);
+            json.WriteString("csrf", identity.Session?.CsrfToken);
         });
 
     private static string FormatCookie(HttpContext context, string value) =>

@@ -9,10 +9,10 @@ namespace Dcp.Server.Web;
 
 /// <summary>
 /// Identifies the user of a request by a session cookie, a token (<c>Authorization: Bearer</c>), or name and password
-/// (<c>Basic</c>). Each failure from an address delays the answer to the next one. Any thread.
+/// (<c>Basic</c>). Each failure from an address delays the response to its next failure. Any thread.
 /// </summary>
-/// <param name="needsLogin">The page was opened with users, perhaps at addresses that others can reach. So it never
-/// does without a login, even if a reload has just removed the users.</param>
+/// <param name="needsLogin">The server was started with users, perhaps on public addresses. So it keeps requiring a
+/// login, even if a reload has just removed the users.</param>
 internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool needsLogin) : IDisposable
 {
     internal const string CsrfHeader = "X-Dcp-Csrf";
@@ -42,7 +42,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
         return !needsLogin && WebLogin.Anonymous.IsValidIn(config) ? WebIdentity.Anonymous : null;
     }
 
-    /// <summary>The user would still have access now. For answers that continue for a long time.</summary>
+    /// <summary>The user would still have access now. For long-running responses.</summary>
     internal bool IsStillAuthorized(WebIdentity identity) =>
         identity.Session is { } session
             ? Sessions.Find(session.Id, Config) is not null
@@ -81,7 +81,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
             return false;
         return identity.Session is { } session
             ? System.Security.Cryptography.CryptographicOperations.FixedTimeEquals(
-                Encoding.UTF8.GetBytes(session.Csrf),
+                Encoding.UTF8.GetBytes(session.CsrfToken),
                 Encoding.UTF8.GetBytes(headers[CsrfHeader].ToString())
             )
             : headers[CsrfHeader].Count > 0;
@@ -89,7 +89,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
 
     /// <summary>
     /// The request names one of dcp's own hosts. Without a login, this prevents a page of another site from reading
-    /// answers after its name was changed to this address (DNS rebinding).
+    /// responses after its name was changed to this address (DNS rebinding).
     /// </summary>
     internal bool IsAllowedHost(HostString host) =>
         needsLogin
@@ -97,7 +97,9 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
         || host.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || host.Host.Equals(Environment.MachineName, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Cookies do not distinguish ports, and two dcp on one host must not log each other out.</summary>
+    /// <summary>
+    /// Cookies do not distinguish ports, and two dcp processes on one host must not log each other out.
+    /// </summary>
     internal static string CookieName(HttpContext context) => $"dcp_session_{context.Connection.LocalPort}";
 
     internal static string GetClientAddress(HttpContext context) =>

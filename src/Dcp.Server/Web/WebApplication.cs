@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Dcp.Server.Web;
 
-/// <summary>The paths of the web page, with the required rights. Any thread.</summary>
+/// <summary>Routes the web server's requests, and checks their authorization. Any thread.</summary>
 internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposable
 {
     /// <summary>Only dcp's own files, no frames, no guessed content types, and no referrer.</summary>
@@ -35,7 +35,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     private readonly PoolClients _clients;
     private readonly StatementsWriter _statements;
     private readonly StateCausesWriter _stateCauses;
-    private readonly FactsWriter _facts;
+    private readonly InstanceInfoWriter _instanceInfo;
     private readonly LoginEndpoints _logins;
     private readonly ActionEndpoints _actions;
     private readonly HealthEndpoints _health;
@@ -51,7 +51,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _clients = new PoolClients(control.Host, control.Diagnostics);
         _statements = new StatementsWriter(control.Host);
         _stateCauses = new StateCausesWriter(control.Host, clock);
-        _facts = new FactsWriter(control);
+        _instanceInfo = new InstanceInfoWriter(control);
         _logins = new LoginEndpoints(_access, control);
         _actions = new ActionEndpoints(control);
         _health = new HealthEndpoints(control, clock);
@@ -133,24 +133,27 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
             return;
         }
 
-        Func<HttpContext, WebIdentity, Task>? page = path switch
+        Func<HttpContext, WebIdentity, Task>? handler = path switch
         {
             "/metrics" => _metrics.HandleAsync,
-            "/api/status" => (request, _) => HttpReply.WriteBytesAsync(request, HttpReply.Json, _status.Write()),
-            "/api/events" => (request, identity) =>
-                _feed.ServeAsync(request, () => _access.IsStillAuthorized(identity)),
-            "/api/history" => (request, _) => HttpReply.WriteBytesAsync(request, HttpReply.Json, _history.Write()),
-            "/api/clients" => (request, _) => _clients.HandleAsync(request),
-            "/api/statements" => (request, _) => _statements.HandleAsync(request),
-            "/api/state-causes" => (request, _) =>
-                HttpReply.WriteBytesAsync(request, HttpReply.Json, _stateCauses.Write()),
-            "/api/facts" => (request, _) => HttpReply.WriteBytesAsync(request, HttpReply.Json, _facts.Write()),
+            "/api/status" => (httpContext, _) =>
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _status.Write()),
+            "/api/events" => (httpContext, identity) =>
+                _feed.ServeAsync(httpContext, () => _access.IsStillAuthorized(identity)),
+            "/api/history" => (httpContext, _) =>
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _history.Write()),
+            "/api/clients" => (httpContext, _) => _clients.HandleAsync(httpContext),
+            "/api/statements" => (httpContext, _) => _statements.HandleAsync(httpContext),
+            "/api/state-causes" => (httpContext, _) =>
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _stateCauses.Write()),
+            "/api/facts" => (httpContext, _) =>
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _instanceInfo.Write()),
             "/api/me" => LoginEndpoints.GetCurrentUserAsync,
-            _ when path.EndsWith(";csv", StringComparison.Ordinal) => (request, _) =>
-                HaproxyCsv.HandleAsync(request, _control),
+            _ when path.EndsWith(";csv", StringComparison.Ordinal) => (httpContext, _) =>
+                HaproxyCsv.HandleAsync(httpContext, _control),
             _ => null,
         };
-        if (page is null)
+        if (handler is null)
         {
             await HttpReply.WriteTextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
             return;
@@ -158,7 +161,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
 
         if (await _access.IdentifyAsync(context) is { } identity)
         {
-            await page(context, identity);
+            await handler(context, identity);
             return;
         }
 

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Dcp.Server.Web;
 
 /// <summary>
-/// Writes Kestrel's warnings to dcp's log, at most one in ten seconds, because any client can cause them. Also provides
-/// the services that Kestrel asks for, which is only this. Any thread.
+/// Writes Kestrel's warnings to dcp's log, at most one in ten seconds, because any client can cause them. Also serves
+/// as Kestrel's service provider, which only needs a logger factory. Any thread.
 /// </summary>
 internal sealed class WebLog(PoolerLog log, TimeProvider clock) : ILoggerFactory, ILogger, IServiceProvider
 {

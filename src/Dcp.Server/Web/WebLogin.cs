@@ -22,6 +22,7 @@ internal sealed record WebLogin(WebUser? User, Secret? Secret)
             return false;
         if (User is not { } user)
             return web.Users.Count == 0;
-        return web.Users.Any(known => known with { At = user.At } == user) && Equals(GetSecret(config, user), Secret);
+        return web.Users.Any(configuredUser => configuredUser with { At = user.At } == user)
+            && Equals(GetSecret(config, user), Secret);
     }
 }

@@ -34,25 +34,25 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly KestrelServer _kestrel;
     private readonly WebLog _log;
-    private readonly ProxiedRequests _proxied;
+    private readonly ProxyHeaderSkipper _proxyHeaders;
     private readonly ServiceProvider? _services;
-    private volatile SslStreamCertificateContext? _tls;
+    private volatile SslStreamCertificateContext? _certificate;
 
     private WebServer(
         IPoolerControl control,
         WebConfig config,
         TimeProvider clock,
-        SslStreamCertificateContext? tls,
+        SslStreamCertificateContext? certificate,
         IReadOnlyList<EndPoint> endPoints
     )
     {
         _control = control;
         _config = config;
-        _tls = tls;
+        _certificate = certificate;
         _application = new WebApplication(control, clock, needsLogin: config.Users.Count > 0);
         _log = new WebLog(control.Host.Log, clock);
-        _proxied = new ProxiedRequests(control, clock, s_timeout);
-        _services = tls is null ? null : KestrelServices.CreateProvider(_log);
+        _proxyHeaders = new ProxyHeaderSkipper(control, clock, s_timeout);
+        _services = certificate is null ? null : KestrelServices.CreateProvider(_log);
         KestrelServerOptions options = new()
         {
             AddServerHeader = false,
@@ -69,7 +69,7 @@ internal sealed class WebServer : IAsyncDisposable
         limits.KeepAliveTimeout = s_timeout * 2;
         limits.Http2.MaxStreamsPerConnection = 20;
         foreach (var endPoint in endPoints)
-            options.Listen(endPoint, Configure);
+            options.Listen(endPoint, ConfigureListener);
         _kestrel = new KestrelServer(
             Options.Create(options),
             new SocketTransportFactory(Options.Create(new SocketTransportOptions()), _log),
@@ -80,22 +80,28 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>The addresses of the page.</summary>
     internal IEnumerable<string> Addresses => _kestrel.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
 
-    /// <summary>Opens the page.</summary>
+    /// <summary>Starts the web server.</summary>
     /// <exception cref="IOException">An address is not available, or a certificate is invalid.</exception>
     internal static async Task<WebServer> StartAsync(IPoolerControl control, WebConfig config, TimeProvider clock)
     {
-        SslStreamCertificateContext? tls = null;
+        SslStreamCertificateContext? certificate = null;
         if (config.HasTls)
         {
-            var loaded = Load(config);
-            tls = loaded.Value
+            var loaded = LoadCertificate(config);
+            certificate = loaded.Value
                 ?? throw new IOException(string.Join('\n', loaded.Problems.Select(problem => $"[web]: {problem}")));
         }
 
         WebServer? server = null;
         try
         {
-            server = new(control, config, clock, tls, await ResolveEndPointsAsync(config).ConfigureAwait(false));
+            server = new(
+                control,
+                config,
+                clock,
+                certificate,
+                await ResolveEndPointsAsync(config).ConfigureAwait(false)
+            );
             await server._kestrel.StartAsync(server._application, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is IOException or SocketException)
@@ -103,7 +109,7 @@ internal sealed class WebServer : IAsyncDisposable
             if (server is not null)
                 await server.DisposeAsync().ConfigureAwait(false);
             throw new IOException(
-                $"[web]: cannot listen on {string.Join(", ", config.Listen)}: {exception.Message}",
+                $"[web]: cannot listen on {string.Join(", ", config.ListenAddresses)}: {exception.Message}",
                 exception
             );
         }
@@ -114,23 +120,23 @@ internal sealed class WebServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Applies a changed configuration, such as a renewed certificate. False if the page has to be opened again: at
-    /// other addresses, or because a login or TLS is needed from now on, or no longer.
+    /// Applies a changed configuration, such as a renewed certificate. False if the server has to restart, because its
+    /// addresses, connection limit, or use of logins or TLS has changed.
     /// </summary>
     internal bool TryReload(WebConfig config)
     {
         if (
-            !config.Listen.SequenceEqual(_config.Listen)
+            !config.ListenAddresses.SequenceEqual(_config.ListenAddresses)
             || config.MaxConnections != _config.MaxConnections
             || config.HasTls != _config.HasTls
             || config.Users.Count > 0 != _config.Users.Count > 0
         )
             return false;
-        if (_tls is null)
+        if (_certificate is null)
             return true;
-        var loaded = Load(config);
-        if (loaded.Value is { } tls)
-            _tls = tls;
+        var loaded = LoadCertificate(config);
+        if (loaded.Value is { } certificate)
+            _certificate = certificate;
         foreach (var problem in loaded.Problems)
             _control.Host.Log.Error($"[web]: {problem}");
         return true;
@@ -139,10 +145,10 @@ internal sealed class WebServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _application.StopAsync().ConfigureAwait(false);
-        using CancellationTokenSource limit = new(s_shutdownTimeout);
+        using CancellationTokenSource timeout = new(s_shutdownTimeout);
         try
         {
-            await _kestrel.StopAsync(limit.Token).ConfigureAwait(false);
+            await _kestrel.StopAsync(timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -156,18 +162,18 @@ internal sealed class WebServer : IAsyncDisposable
         _log.Dispose();
     }
 
-    private static TlsLoadResult<SslStreamCertificateContext> Load(WebConfig config) =>
+    private static TlsLoadResult<SslStreamCertificateContext> LoadCertificate(WebConfig config) =>
         new TlsFiles
         {
-            Certificate = config.TlsCertFile,
-            Key = config.TlsKeyFile.Length > 0 ? config.TlsKeyFile : null,
+            CertificateFile = config.TlsCertFile,
+            KeyFile = config.TlsKeyFile.Length > 0 ? config.TlsKeyFile : null,
         }.LoadCertificate();
 
-    private void Configure(ListenOptions options)
+    private void ConfigureListener(ListenOptions options)
     {
-        options.Use(next => connection => _proxied.ServeAsync(connection, next));
+        options.Use(next => connection => _proxyHeaders.ServeAsync(connection, next));
         options.Protocols = HttpProtocols.Http1AndHttp2;
-        if (_tls is null)
+        if (_certificate is null)
         {
             options.Protocols = HttpProtocols.Http1;
             return;
@@ -181,7 +187,7 @@ internal sealed class WebServer : IAsyncDisposable
                     ValueTask.FromResult(
                         new SslServerAuthenticationOptions
                         {
-                            ServerCertificateContext = _tls,
+                            ServerCertificateContext = _certificate,
                             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
                         }
                     ),
@@ -192,7 +198,7 @@ internal sealed class WebServer : IAsyncDisposable
     private static async Task<IReadOnlyList<EndPoint>> ResolveEndPointsAsync(WebConfig config)
     {
         List<EndPoint> endPoints = [];
-        foreach (var bind in config.Listen)
+        foreach (var bind in config.ListenAddresses)
         {
             if (Target.FromSocketPath(bind.Host).SocketEndPoint is { } socket)
                 endPoints.Add(socket);

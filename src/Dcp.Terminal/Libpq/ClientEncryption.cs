@@ -14,7 +14,7 @@ internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
 {
     /// <summary>Returns the encrypted stream, or the original one if TLS is not used.</summary>
     /// <exception cref="IOException">Required TLS is unavailable, or the certificate is invalid.</exception>
-    public async Task<Stream> BeginAsync(Stream stream, CancellationToken cancellation)
+    public async Task<Stream> NegotiateAsync(Stream stream, CancellationToken cancellation)
     {
         var mode = settings.SslMode;
         if (mode is SslMode.Disable or SslMode.Allow)

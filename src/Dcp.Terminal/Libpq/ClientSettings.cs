@@ -26,7 +26,7 @@ internal static class ClientSettings
             settings.ApplicationName ?? applicationName
         )
         {
-            Encrypt = endPoint is UnixDomainSocketEndPoint ? null : encryption.BeginAsync,
+            Encrypt = endPoint is UnixDomainSocketEndPoint ? null : encryption.NegotiateAsync,
             AuthPolicy = GetAuthPolicy(settings),
         };
     }

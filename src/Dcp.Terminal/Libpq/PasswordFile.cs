@@ -11,7 +11,7 @@ namespace Dcp.Terminal;
 /// </summary>
 internal static class PasswordFile
 {
-    private const string Variable = "PGPASSFILE";
+    private const string PathVariable = "PGPASSFILE";
     private const UnixFileMode GroupAndOtherBits = (UnixFileMode)0b000_111_111;
 
     /// <summary>
@@ -22,9 +22,9 @@ internal static class PasswordFile
     /// <summary>The password file for these settings; null if none is set and there is no home directory.</summary>
     public static string? GetPath(NpgsqlConnectionStringBuilder settings)
     {
-        if (settings.Passfile is { Length: > 0 } named)
-            return named;
-        if (Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path)
+        if (settings.Passfile is { Length: > 0 } passfile)
+            return passfile;
+        if (Environment.GetEnvironmentVariable(PathVariable) is { Length: > 0 } path)
             return path;
         var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         return home.Length == 0 ? null : Path.Combine(home, ".pgpass");
@@ -95,10 +95,10 @@ internal static class PasswordFile
             return true;
         }
 
-        var at = 0;
+        var matchedLength = 0;
         for (var i = 0; i < rest.Length; i++)
         {
-            if (rest[i] == ':' && at == expected.Length)
+            if (rest[i] == ':' && matchedLength == expected.Length)
             {
                 rest = rest[(i + 1)..];
                 return true;
@@ -106,7 +106,7 @@ internal static class PasswordFile
 
             if (rest[i] == '\\' && ++i == rest.Length)
                 return false;
-            if (at == expected.Length || rest[i] != expected[at++])
+            if (matchedLength == expected.Length || rest[i] != expected[matchedLength++])
                 return false;
         }
 

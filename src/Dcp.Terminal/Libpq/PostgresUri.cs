@@ -17,7 +17,7 @@ internal sealed class PostgresUri
         Settings = settings.Build(Environment.GetEnvironmentVariable);
         Hosts = settings.Hosts;
         IsLoadBalanced = settings.IsLoadBalanced;
-        Ignored = [.. settings.Ignored];
+        IgnoredParameters = [.. settings.IgnoredParameters];
     }
 
     /// <summary>The URI without its passwords, which is safe to display and store.</summary>
@@ -37,7 +37,7 @@ internal sealed class PostgresUri
     public bool IsLoadBalanced { get; }
 
     /// <summary>Parameters that are accepted but have no effect.</summary>
-    public IReadOnlyList<string> Ignored { get; }
+    public IReadOnlyList<string> IgnoredParameters { get; }
 
     /// <exception cref="BadInputException">The URI is invalid. The message omits the password.</exception>
     public static PostgresUri Parse(string uri) => Parse(uri, new PostgresUriSettings());
@@ -66,23 +66,23 @@ internal sealed class PostgresUri
             Set(settings, "port", string.Join(',', hosts.Select(host => host.Port)));
         Set(settings, "dbname", database);
 
-        List<string> shown = [];
+        List<string> safeParameters = [];
         foreach (var pair in (query ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
-            var (encoded, value) = SplitAt(pair, '=');
-            var name = Decode(encoded);
+            var (encodedName, value) = SplitAt(pair, '=');
+            var name = Decode(encodedName);
             Set(settings, name, value);
             if (name is not ("password" or "sslpassword"))
-                shown.Add(pair);
+                safeParameters.Add(pair);
         }
 
-        var safe =
+        var safeUri =
             scheme
             + (user.Length == 0 ? "" : user + "@")
             + authority[(at + 1)..]
             + (database is null ? "" : "/" + database)
-            + (shown.Count == 0 ? "" : "?" + string.Join('&', shown));
-        return new PostgresUri(safe, settings);
+            + (safeParameters.Count == 0 ? "" : "?" + string.Join('&', safeParameters));
+        return new PostgresUri(safeUri, settings);
     }
 
     private static void Set(PostgresUriSettings settings, string name, string? value)

@@ -21,7 +21,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     /// <summary>
     /// libpq's other parameters, then those that Supabase and Vercel add for Prisma and node-postgres.
     /// </summary>
-    private static readonly HashSet<string> s_ignored =
+    private static readonly HashSet<string> s_ignoredParameters =
     [
         "client_encoding",
         "fallback_application_name",
@@ -79,7 +79,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         };
 
     /// <summary>Parameters that are accepted but have no effect, in the order given.</summary>
-    public IList<string> Ignored { get; } = [];
+    public IList<string> IgnoredParameters { get; } = [];
 
     /// <summary>
     /// True if connections are distributed across the hosts (<c>load_balance_hosts=random</c>); false if all go to the
@@ -136,8 +136,8 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                     _ => throw InvalidValue(name, value, "disable or random"),
                 };
                 break;
-            case var other when s_ignored.Contains(other):
-                Ignored.Add(other);
+            case var other when s_ignoredParameters.Contains(other):
+                IgnoredParameters.Add(other);
                 break;
             case var other when TrySetTls(other, value):
                 break;

@@ -19,17 +19,22 @@ internal static class SimpleTable
     )
     {
         int[] widths = [.. columns.Select((c, i) => rows.Select(r => r[i].Length).Append(c.Heading.Length).Max())];
-        var before = widths[..^1].Sum(item => item + 2);
-        if (width is int limit && before + widths[^1] > limit)
+        var lastColumnStart = widths[..^1].Sum(item => item + 2);
+        if (width is int limit && lastColumnStart + widths[^1] > limit)
         {
-            widths[^1] = Math.Max(limit - before, MinColumnWidth);
+            widths[^1] = Math.Max(limit - lastColumnStart, MinColumnWidth);
             rows =
             [
                 .. rows.Select(row =>
                     (IReadOnlyList<string>)
                         [
                             .. row.SkipLast(1),
-                            TextWidth.Wrap(row[^1], before + widths[^1], new string(' ', before), before),
+                            TextWidth.Wrap(
+                                row[^1],
+                                lastColumnStart + widths[^1],
+                                new string(' ', lastColumnStart),
+                                lastColumnStart
+                            ),
                         ]
                 ),
             ];

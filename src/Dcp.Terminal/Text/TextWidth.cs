@@ -53,9 +53,9 @@ public static class TextWidth
             var rest = word;
             for (; rest.Length > width - column && width > indent.Length; column = indent.Length)
             {
-                var part = Math.Max(0, width - column);
-                lines.Append(rest, 0, part).Append('\n').Append(indent);
-                rest = rest[part..];
+                var partLength = Math.Max(0, width - column);
+                lines.Append(rest, 0, partLength).Append('\n').Append(indent);
+                rest = rest[partLength..];
             }
 
             lines.Append(rest);

@@ -105,8 +105,8 @@ public sealed partial class BackendLogin
     }
 
     /// <summary>
-    /// Chooses the strongest mechanism that both sides support, and the flag that reveals a removed offer to the
-    /// server.
+    /// Chooses the strongest mechanism that both sides support, and the channel binding flag that lets the server
+    /// detect a downgrade.
     /// </summary>
     private bool TrySelectBinding(IReadOnlyList<string> mechanisms, [NotNullWhen(true)] out ChannelBinding? binding)
     {
@@ -119,9 +119,9 @@ public sealed partial class BackendLogin
 
     private LoginStep ContinueSasl(ReadOnlySpan<byte> data, IBufferWriter<byte> output)
     {
-        if (!_scram!.TryContinue(data, out var final))
+        if (!_scram!.TryContinue(data, out var clientFinal))
             return Fail(_scram.Error!);
-        FrontendMessages.WriteSaslResponse(output, final);
+        FrontendMessages.WriteSaslResponse(output, clientFinal);
         _stage = Stage.SaslFinal;
         return LoginStep.Continue;
     }

@@ -7,7 +7,7 @@ namespace Dcp.Wire.Authentication;
 /// The login to a server, from the sent startup packet to the first ReadyForQuery, without IO. Pass each message of the
 /// server to <see cref="Receive"/>, and send its output, until the result is <see cref="LoginStep.Done"/> or
 /// <see cref="LoginStep.Failed"/>. One thread at a time; used once. If the keys of a SCRAM password are not cached,
-/// <see cref="Receive"/> derives them (a millisecond or more). Call <see cref="WillDerive"/> if that matters.
+/// <see cref="Receive"/> derives them (a millisecond or more). Call <see cref="WillDeriveKeys"/> if that matters.
 /// </summary>
 public sealed partial class BackendLogin
 {
@@ -80,12 +80,12 @@ public sealed partial class BackendLogin
     /// <summary>
     /// <see cref="Receive"/> would run the iterations of a SCRAM password for this message. Do that off an event loop.
     /// </summary>
-    public bool WillDerive(byte type, ReadOnlySpan<byte> body) =>
+    public bool WillDeriveKeys(byte type, ReadOnlySpan<byte> body) =>
         type == (byte)BackendCode.Authentication
         && _stage == Stage.SaslContinue
         && AuthenticationMessage.TryParse(body, out var message)
         && message.Kind == AuthenticationKind.SaslContinue
-        && _scram!.WillDerive(message.Data);
+        && _scram!.WillDeriveKeys(message.Data);
 
     /// <param name="type">The message's type byte.</param>
     /// <param name="output">Receives the response, if there is one.</param>
@@ -142,7 +142,7 @@ public sealed partial class BackendLogin
     {
         if (!NegotiateProtocolVersionMessage.TryParse(body, out var message))
             return FailMalformed((byte)BackendCode.NegotiateProtocolVersion);
-        // Negotiation only lowers the version. A newer one than requested is not supported.
+        // Negotiation only lowers the version. A version newer than the requested one is an error.
         if (StartupCode.Major(message!.Version) != 3 || message.Version > Version)
             return Fail("the server chose a protocol version that was not requested");
         Version = message.Version;

@@ -10,11 +10,11 @@ namespace Dcp.Wire.Authentication;
 /// caller sends AuthenticationOk itself, after it has checked that the database exists and can be reached. Unknown
 /// users are asked for a password like others, and get the error for a wrong one. One thread at a time; used once.
 /// Comparing clear text with a SCRAM secret, and SCRAM with a clear-text secret, derives keys (a millisecond or more)
-/// unless they are cached: see <see cref="WillDerive"/>.
+/// unless they are cached: see <see cref="WillDeriveKeys"/>.
 /// </summary>
 public sealed class FrontendLogin
 {
-    /// <summary>For the log, because no password can succeed.</summary>
+    /// <summary>The logged reason for a login that no password can pass.</summary>
     private const string Md5SecretReason = "the user's stored secret is an MD5 hash, which SCRAM cannot use";
 
     private readonly LoginMethod _method;
@@ -24,10 +24,11 @@ public sealed class FrontendLogin
     private readonly ChannelBinding? _offeredBinding;
     private byte[] _salt = [];
     private ScramServer? _scram;
-    private Expected _expected = Expected.Nothing;
+    private ExpectedMessage _expected = ExpectedMessage.Nothing;
 
     /// <param name="secret">The user's secret; <see cref="UserSecret.UnknownUser"/> if there is no such user.</param>
-    /// <param name="offeredBinding">A bound one offers SCRAM-SHA-256-PLUS, for clients with TLS; null does not.</param>
+    /// <param name="offeredBinding">The TLS channel binding with which SCRAM-SHA-256-PLUS is offered; null for
+    /// none.</param>
     public FrontendLogin(
         LoginMethod method,
         string user,
@@ -43,7 +44,7 @@ public sealed class FrontendLogin
         _offeredBinding = offeredBinding is { IsBound: true } ? offeredBinding : null;
     }
 
-    private enum Expected
+    private enum ExpectedMessage
     {
         Nothing,
         Password,
@@ -66,11 +67,12 @@ public sealed class FrontendLogin
     /// <summary>
     /// The next <see cref="Receive"/> may run the iterations of a SCRAM password. Do that off an event loop.
     /// </summary>
-    public bool WillDerive =>
+    public bool WillDeriveKeys =>
         _expected switch
         {
-            Expected.Password => _secret.Kind == SecretKind.Scram,
-            Expected.SaslInitial => _secret.Kind == SecretKind.Plain && !_secret.HasCachedVerifier(_user, _options),
+            ExpectedMessage.Password => _secret.Kind == SecretKind.Scram,
+            ExpectedMessage.SaslInitial => _secret.Kind == SecretKind.Plain
+                && !_secret.HasCachedVerifier(_user, _options),
             _ => false,
         };
 
@@ -79,7 +81,7 @@ public sealed class FrontendLogin
     /// </summary>
     public LoginStep Begin(IBufferWriter<byte> output)
     {
-        if (_expected != Expected.Nothing)
+        if (_expected != ExpectedMessage.Nothing)
             throw new InvalidOperationException("The login has begun already.");
         switch (_method)
         {
@@ -89,19 +91,19 @@ public sealed class FrontendLogin
                 return Succeed(null);
             case LoginMethod.Plain:
                 BackendMessages.WriteAuthenticationCleartextPassword(output);
-                _expected = Expected.Password;
+                _expected = ExpectedMessage.Password;
                 return LoginStep.Continue;
             case LoginMethod.Md5:
                 _salt = RandomBuffer.GetBytes(4);
                 BackendMessages.WriteAuthenticationMd5Password(output, _salt);
-                _expected = Expected.Password;
+                _expected = ExpectedMessage.Password;
                 return LoginStep.Continue;
             default:
                 if (_offeredBinding is null)
                     BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256);
                 else
                     BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256Plus, ScramMechanism.Sha256);
-                _expected = Expected.SaslInitial;
+                _expected = ExpectedMessage.SaslInitial;
                 return LoginStep.Continue;
         }
     }
@@ -109,14 +111,14 @@ public sealed class FrontendLogin
     /// <summary>Handles the client's next message.</summary>
     public LoginStep Receive(byte type, ReadOnlySpan<byte> body, IBufferWriter<byte> output)
     {
-        if (_expected is Expected.Nothing or Expected.Ended)
+        if (_expected is ExpectedMessage.Nothing or ExpectedMessage.Ended)
             throw new InvalidOperationException("No message is expected.");
         if (type != (byte)FrontendCode.Password)
             return Fail("expected password response", "unexpected message", SqlState.ProtocolViolation);
         return _expected switch
         {
-            Expected.Password => CheckPassword(body),
-            Expected.SaslInitial => BeginSasl(body, output),
+            ExpectedMessage.Password => CheckPassword(body),
+            ExpectedMessage.SaslInitial => BeginSasl(body, output),
             _ => FinishSasl(body, output),
         };
     }
@@ -141,7 +143,7 @@ public sealed class FrontendLogin
 
     private bool MatchesMd5(ReadOnlySpan<byte> response)
     {
-        // A user without a usable secret needs the same work as any other.
+        // Hash even without a usable secret, so that timing does not reveal such users.
         var hash = _secret.Kind == SecretKind.Md5 ? _secret.Md5Hash : Md5Password.Hash(_user, _secret.Password);
         return Md5Password.Verify(hash!, _salt, response) && _secret.Kind is SecretKind.Md5 or SecretKind.Plain;
     }
@@ -177,19 +179,19 @@ public sealed class FrontendLogin
             SecretKind.Plain => new ScramServer(_secret.GetVerifier(_user, _options), _offeredBinding),
             _ => ScramServer.CreateMock(_options.Salts, _user, _options.Iterations, _offeredBinding),
         };
-        if (!_scram.TryBegin(message.Mechanism, message.Data.Bytes, out var first))
+        if (!_scram.TryBegin(message.Mechanism, message.Data.Bytes, out var serverFirst))
             return FailSasl(_scram.Error!);
-        BackendMessages.WriteAuthenticationSaslContinue(output, first);
-        _expected = Expected.SaslFinal;
+        BackendMessages.WriteAuthenticationSaslContinue(output, serverFirst);
+        _expected = ExpectedMessage.SaslFinal;
         return LoginStep.Continue;
     }
 
     private LoginStep FinishSasl(ReadOnlySpan<byte> body, IBufferWriter<byte> output)
     {
-        switch (_scram!.Finish(body, out var final))
+        switch (_scram!.Finish(body, out var serverFinal))
         {
             case ScramResult.Accepted:
-                BackendMessages.WriteAuthenticationSaslFinal(output, final);
+                BackendMessages.WriteAuthenticationSaslFinal(output, serverFinal);
                 return Succeed(_secret.Kind == SecretKind.Scram ? _scram.Keys : null);
             case ScramResult.WrongPassword:
                 var reason = _secret.Kind == SecretKind.Md5 ? Md5SecretReason : _scram.Error!;
@@ -206,14 +208,14 @@ public sealed class FrontendLogin
 
     private LoginStep Succeed(ScramKeys? keys)
     {
-        _expected = Expected.Ended;
+        _expected = ExpectedMessage.Ended;
         Keys = keys;
         return LoginStep.Done;
     }
 
     private LoginStep Fail(string message, string reason, string sqlState)
     {
-        _expected = Expected.Ended;
+        _expected = ExpectedMessage.Ended;
         Failure = new(message, sqlState) { Reason = reason };
         return LoginStep.Failed;
     }

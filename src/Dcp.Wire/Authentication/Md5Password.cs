@@ -13,15 +13,15 @@ namespace Dcp.Wire.Authentication;
 )]
 public static class Md5Password
 {
-    public const int Length = 35;
+    public const int HashLength = 35;
 
-    private static readonly SearchValues<char> s_digits = SearchValues.Create("0123456789abcdef");
+    private static readonly SearchValues<char> s_hexDigits = SearchValues.Create("0123456789abcdef");
 
     /// <summary>The text has the form of a stored md5 hash.</summary>
     public static bool IsHash(string secret) =>
-        secret.Length == Length
+        secret.Length == HashLength
         && secret.StartsWith("md5", StringComparison.Ordinal)
-        && !secret.AsSpan(3).ContainsAnyExcept(s_digits);
+        && !secret.AsSpan(3).ContainsAnyExcept(s_hexDigits);
 
     /// <summary>The secret that a server stores.</summary>
     public static string Hash(string user, ReadOnlySpan<byte> password) =>
@@ -36,7 +36,7 @@ public static class Md5Password
     {
         if (!IsHash(hash))
             throw new ArgumentException("Not an md5 secret.", nameof(hash));
-        return Digest(Encoding.ASCII.GetBytes(hash, 3, Length - 3), salt);
+        return Digest(Encoding.ASCII.GetBytes(hash, 3, HashLength - 3), salt);
     }
 
     /// <summary>Checks a client's response in a time that does not depend on its content.</summary>

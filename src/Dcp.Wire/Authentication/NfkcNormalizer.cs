@@ -15,19 +15,19 @@ internal static class NfkcNormalizer
         TrailCount = 28,
         SyllableCount = LeadCount * VowelCount * TrailCount;
 
-    public static List<int> Normalize(List<int> codes)
+    public static List<int> Normalize(List<int> codePoints)
     {
         var tables = SaslPrepTables.Instance;
         List<int> result = [];
-        foreach (var code in codes)
-            Decompose(tables, code, result);
+        foreach (var codePoint in codePoints)
+            Decompose(tables, codePoint, result);
         ReorderMarks(tables, result);
         return Compose(tables, result);
     }
 
-    private static void Decompose(SaslPrepTables tables, int code, List<int> result)
+    private static void Decompose(SaslPrepTables tables, int codePoint, List<int> result)
     {
-        var syllable = code - SyllableBase;
+        var syllable = codePoint - SyllableBase;
         if (syllable is >= 0 and < SyllableCount)
         {
             result.Add(LeadBase + (syllable / (VowelCount * TrailCount)));
@@ -36,37 +36,37 @@ internal static class NfkcNormalizer
                 result.Add(TrailBase + (syllable % TrailCount));
             return;
         }
-        if (tables.GetDecomposition(code) is { } parts)
+        if (tables.GetDecomposition(codePoint) is { } parts)
             result.AddRange(parts);
         else
-            result.Add(code);
+            result.Add(codePoint);
     }
 
     /// <summary>Sorts runs of combining marks by class, and keeps the order of equal ones.</summary>
-    private static void ReorderMarks(SaslPrepTables tables, List<int> codes)
+    private static void ReorderMarks(SaslPrepTables tables, List<int> codePoints)
     {
-        for (var i = 1; i < codes.Count; i++)
+        for (var i = 1; i < codePoints.Count; i++)
         {
-            var combiningClass = tables.GetCombiningClass(codes[i]);
+            var combiningClass = tables.GetCombiningClass(codePoints[i]);
             for (
                 var j = i;
-                combiningClass != 0 && j > 0 && tables.GetCombiningClass(codes[j - 1]) > combiningClass;
+                combiningClass != 0 && j > 0 && tables.GetCombiningClass(codePoints[j - 1]) > combiningClass;
                 j--
             )
-                (codes[j - 1], codes[j]) = (codes[j], codes[j - 1]);
+                (codePoints[j - 1], codePoints[j]) = (codePoints[j], codePoints[j - 1]);
         }
     }
 
-    private static List<int> Compose(SaslPrepTables tables, List<int> codes)
+    private static List<int> Compose(SaslPrepTables tables, List<int> codePoints)
     {
         List<int> result = [];
         var starter = -1;
         var lastClass = 0;
-        foreach (var code in codes)
+        foreach (var codePoint in codePoints)
         {
-            var combiningClass = tables.GetCombiningClass(code);
-            var blocked = starter >= 0 && starter < result.Count - 1 && lastClass >= combiningClass;
-            var composed = starter >= 0 && !blocked ? ComposePair(tables, result[starter], code) : 0;
+            var combiningClass = tables.GetCombiningClass(codePoint);
+            var isBlocked = starter >= 0 && starter < result.Count - 1 && lastClass >= combiningClass;
+            var composed = starter >= 0 && !isBlocked ? ComposePair(tables, result[starter], codePoint) : 0;
             if (composed != 0)
             {
                 result[starter] = composed;
@@ -75,7 +75,7 @@ internal static class NfkcNormalizer
             if (combiningClass == 0)
                 starter = result.Count;
             lastClass = combiningClass;
-            result.Add(code);
+            result.Add(codePoint);
         }
         return result;
     }

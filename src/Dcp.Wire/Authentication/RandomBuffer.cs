@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace Dcp.Wire.Authentication;
 
 /// <summary>
-/// Random bytes for logins, which need a few each. They are fetched by the kilobyte, because each call takes longer
-/// than the bytes, and erased when used. Any thread.
+/// Random bytes for logins, which need a few each. They are fetched a kilobyte at a time to amortize the call overhead,
+/// and erased after use. Any thread.
 /// </summary>
 public static class RandomBuffer
 {

@@ -9,16 +9,16 @@ namespace Dcp.Wire.Authentication;
 /// </summary>
 internal sealed class SaslPrepTables
 {
-    private static readonly Lazy<SaslPrepTables> s_loaded = new(Load);
+    private static readonly Lazy<SaslPrepTables> s_instance = new(Load);
 
     private readonly Dictionary<string, List<(int First, int Last)>> _ranges = [];
-    private readonly Dictionary<int, int> _combining = [];
-    private readonly Dictionary<int, int[]> _decomposed = [];
-    private readonly Dictionary<(int, int), int> _composed = [];
+    private readonly Dictionary<int, int> _combiningClasses = [];
+    private readonly Dictionary<int, int[]> _decompositions = [];
+    private readonly Dictionary<(int, int), int> _compositions = [];
 
     private SaslPrepTables() { }
 
-    public static SaslPrepTables Instance => s_loaded.Value;
+    public static SaslPrepTables Instance => s_instance.Value;
 
     public bool IsSpace(int code) => Contains("space", code);
 
@@ -30,13 +30,13 @@ internal sealed class SaslPrepTables
 
     public bool IsLeftToRight(int code) => Contains("left-to-right", code);
 
-    public int GetCombiningClass(int code) => _combining.GetValueOrDefault(code);
+    public int GetCombiningClass(int code) => _combiningClasses.GetValueOrDefault(code);
 
     /// <summary>The full compatibility decomposition; null if the code point stays unchanged.</summary>
-    public int[]? GetDecomposition(int code) => _decomposed.GetValueOrDefault(code);
+    public int[]? GetDecomposition(int code) => _decompositions.GetValueOrDefault(code);
 
     /// <summary>The canonical composition of two code points; 0 if there is none.</summary>
-    public int GetComposition(int first, int second) => _composed.GetValueOrDefault((first, second));
+    public int GetComposition(int first, int second) => _compositions.GetValueOrDefault((first, second));
 
     private bool Contains(string table, int code)
     {
@@ -85,14 +85,14 @@ internal sealed class SaslPrepTables
             case "combining":
                 var (first, last) = ParseRange(sides[0]);
                 for (var code = first; code <= last; code++)
-                    _combining[code] = int.Parse(sides[1], CultureInfo.InvariantCulture);
+                    _combiningClasses[code] = int.Parse(sides[1], CultureInfo.InvariantCulture);
                 break;
             case "decomposed":
-                _decomposed[ParseHex(sides[0])] = [.. sides[1].Split('+').Select(ParseHex)];
+                _decompositions[ParseHex(sides[0])] = [.. sides[1].Split('+').Select(ParseHex)];
                 break;
             case "composed":
                 var pair = sides[0].Split('+');
-                _composed[(ParseHex(pair[0]), ParseHex(pair[1]))] = ParseHex(sides[1]);
+                _compositions[(ParseHex(pair[0]), ParseHex(pair[1]))] = ParseHex(sides[1]);
                 break;
             default:
                 if (!_ranges.TryGetValue(section, out var ranges))

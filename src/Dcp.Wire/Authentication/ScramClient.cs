@@ -18,7 +18,7 @@ public sealed class ScramClient
     private readonly ScramKeyCache? _cache;
     private readonly ChannelBinding _binding;
     private readonly string _nonce;
-    private readonly string _firstBare;
+    private readonly string _clientFirstBare;
     private ScramKeys? _keys;
     private byte[]? _authMessage;
     private Stage _stage = Stage.Initial;
@@ -48,7 +48,7 @@ public sealed class ScramClient
     {
         _binding = binding ?? ChannelBinding.None;
         _nonce = nonce;
-        _firstBare = $"n={user},r={nonce}";
+        _clientFirstBare = $"n={user},r={nonce}";
     }
 
     private enum Stage
@@ -73,16 +73,16 @@ public sealed class ScramClient
         if (_stage != Stage.Initial)
             throw new InvalidOperationException("The exchange has begun already.");
         _stage = Stage.Continue;
-        return StrictBase64.ToLatin1Bytes(_binding.Header + _firstBare);
+        return StrictBase64.ToLatin1Bytes(_binding.Header + _clientFirstBare);
     }
 
     /// <summary>
     /// Answers the server's first message. Derives the keys unless they were given or cached: see
     /// <see cref="ScramKeys.Derive"/>.
     /// </summary>
-    public bool TryContinue(ReadOnlySpan<byte> serverFirst, out byte[] final)
+    public bool TryContinue(ReadOnlySpan<byte> serverFirst, out byte[] clientFinal)
     {
-        final = [];
+        clientFinal = [];
         if (_stage != Stage.Continue)
             return Fail("out of order");
         if (ParseServerFirst(serverFirst, out var nonce, out var salt, out var iterations) is { } error)
@@ -91,15 +91,19 @@ public sealed class ScramClient
             ? ScramKeys.Derive(_password, salt, iterations)
             : _cache.Get(_password, salt, iterations);
         var withoutProof = $"c={_binding.Encode()},r={nonce}";
-        _authMessage = ScramProof.BuildAuthMessage(_firstBare, Encoding.Latin1.GetString(serverFirst), withoutProof);
+        _authMessage = ScramProof.BuildAuthMessage(
+            _clientFirstBare,
+            Encoding.Latin1.GetString(serverFirst),
+            withoutProof
+        );
         var proof = ScramProof.Xor(_keys.ClientKey, ScramProof.Sign(_keys.StoredKey, _authMessage));
-        final = StrictBase64.ToLatin1Bytes($"{withoutProof},p={StrictBase64.Encode(proof)}");
+        clientFinal = StrictBase64.ToLatin1Bytes($"{withoutProof},p={StrictBase64.Encode(proof)}");
         _stage = Stage.Finish;
         return true;
     }
 
     /// <summary><see cref="TryContinue"/> would run the iterations for this message.</summary>
-    public bool WillDerive(ReadOnlySpan<byte> serverFirst)
+    public bool WillDeriveKeys(ReadOnlySpan<byte> serverFirst)
     {
         if (
             _keys is not null
@@ -117,12 +121,12 @@ public sealed class ScramClient
             return Fail("out of order");
         if (!ScramReader.IsPlausible(serverFinal))
             return Fail("malformed server-final-message");
-        ScramReader text = new(serverFinal);
-        if (!text.TryReadAny(out var name, out var value))
+        ScramReader reader = new(serverFinal);
+        if (!reader.TryReadAny(out var name, out var value))
             return Fail("malformed server-final-message");
         if (name == 'e')
             return Fail($"error received from server in SCRAM exchange: {value}");
-        if (name != 'v' || !text.AtEnd || !StrictBase64.TryDecodeKey(value, out var signature))
+        if (name != 'v' || !reader.AtEnd || !StrictBase64.TryDecodeKey(value, out var signature))
             return Fail("malformed server-final-message");
         if (!CryptographicOperations.FixedTimeEquals(signature, ScramProof.Sign(_keys!.ServerKey, _authMessage!)))
             return Fail("invalid server signature");
@@ -144,23 +148,27 @@ public sealed class ScramClient
         iterations = 0;
         if (!ScramReader.IsPlausible(serverFirst))
             return malformed;
-        ScramReader text = new(serverFirst);
-        if (!text.TryRead('r', out nonce) || !ScramReader.IsPrintable(nonce))
+        ScramReader reader = new(serverFirst);
+        if (!reader.TryRead('r', out nonce) || !ScramReader.IsPrintable(nonce))
             return malformed;
         // The server must extend the client's nonce. An unchanged one would allow a replay of an old exchange.
         if (nonce.Length <= _nonce.Length || !nonce.StartsWith(_nonce, StringComparison.Ordinal))
             return "invalid SCRAM response (nonce mismatch)";
-        if (!text.TryRead('s', out var encoded) || !StrictBase64.TryDecode(encoded, out salt) || salt.Length == 0)
+        if (
+            !reader.TryRead('s', out var encodedSalt)
+            || !StrictBase64.TryDecode(encodedSalt, out salt)
+            || salt.Length == 0
+        )
             return "malformed SCRAM message (invalid salt)";
         if (
-            !text.TryRead('i', out var count)
+            !reader.TryRead('i', out var count)
             || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out iterations)
             || iterations < 1
         )
             return "malformed SCRAM message (invalid iteration count)";
         if (iterations > MaxIterations)
             return $"the server requested {iterations} iterations, but the maximum is {MaxIterations}";
-        return text.AtEnd ? null : "malformed SCRAM message (garbage at end of server-first-message)";
+        return reader.AtEnd ? null : "malformed SCRAM message (garbage at end of server-first-message)";
     }
 
     private bool Fail(string error)

@@ -36,12 +36,12 @@ public sealed class ScramKeyCache
     /// <summary>The number of derivations.</summary>
     public long Derivations => Interlocked.Read(ref _derivations);
 
-    /// <summary><see cref="Get"/> would answer without a derivation.</summary>
+    /// <summary><see cref="Get"/> would return without deriving keys.</summary>
     public bool Contains(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
-        var entry = ComputeKey(password, salt, iterations);
+        var cacheKey = ComputeKey(password, salt, iterations);
         lock (_lock)
-            return _entries.ContainsKey(entry);
+            return _entries.ContainsKey(cacheKey);
     }
 
     /// <summary>
@@ -50,11 +50,11 @@ public sealed class ScramKeyCache
     /// </summary>
     public ScramKeys Get(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
-        var entry = ComputeKey(password, salt, iterations);
-        if (Find(entry) is { } cached)
+        var cacheKey = ComputeKey(password, salt, iterations);
+        if (Find(cacheKey) is { } cached)
             return cached;
         var keys = Derive(password, salt, iterations);
-        Add(entry, keys);
+        Add(cacheKey, keys);
         return keys;
     }
 
@@ -64,13 +64,13 @@ public sealed class ScramKeyCache
     /// </summary>
     public ScramKeys? Verify(ReadOnlySpan<byte> password, ScramVerifier verifier)
     {
-        var entry = ComputeKey(password, verifier.Salt, verifier.Iterations);
-        var cached = Find(entry);
+        var cacheKey = ComputeKey(password, verifier.Salt, verifier.Iterations);
+        var cached = Find(cacheKey);
         var keys = cached ?? Derive(password, verifier.Salt, verifier.Iterations);
         if (!CryptographicOperations.FixedTimeEquals(keys.StoredKey, verifier.StoredKey))
             return null;
         if (cached is null)
-            Add(entry, keys);
+            Add(cacheKey, keys);
         return keys;
     }
 
@@ -80,11 +80,11 @@ public sealed class ScramKeyCache
         return ScramKeys.Derive(password, salt, iterations);
     }
 
-    private ScramKeys? Find(CacheKey entry)
+    private ScramKeys? Find(CacheKey cacheKey)
     {
         lock (_lock)
         {
-            if (!_entries.TryGetValue(entry, out var node))
+            if (!_entries.TryGetValue(cacheKey, out var node))
                 return null;
             _lru.Remove(node);
             _lru.AddFirst(node);
@@ -92,18 +92,18 @@ public sealed class ScramKeyCache
         }
     }
 
-    private void Add(CacheKey entry, ScramKeys keys)
+    private void Add(CacheKey cacheKey, ScramKeys keys)
     {
         lock (_lock)
         {
-            if (_entries.ContainsKey(entry))
+            if (_entries.ContainsKey(cacheKey))
                 return;
             if (_entries.Count >= _capacity)
             {
                 _entries.Remove(_lru.Last!.Value.CacheKey);
                 _lru.RemoveLast();
             }
-            _entries.Add(entry, _lru.AddFirst((entry, keys)));
+            _entries.Add(cacheKey, _lru.AddFirst((cacheKey, keys)));
         }
     }
 

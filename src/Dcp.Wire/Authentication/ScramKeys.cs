@@ -8,7 +8,7 @@ namespace Dcp.Wire.Authentication;
 /// </summary>
 public sealed class ScramKeys
 {
-    public const int Length = SHA256.HashSizeInBytes;
+    public const int KeyLength = SHA256.HashSizeInBytes;
 
     private readonly byte[] _clientKey;
     private readonly byte[] _storedKey;
@@ -16,7 +16,7 @@ public sealed class ScramKeys
 
     public ScramKeys(ReadOnlySpan<byte> clientKey, ReadOnlySpan<byte> serverKey)
     {
-        if (clientKey.Length != Length || serverKey.Length != Length)
+        if (clientKey.Length != KeyLength || serverKey.Length != KeyLength)
             throw new ArgumentException("A SCRAM-SHA-256 key has 32 bytes.");
         _clientKey = clientKey.ToArray();
         _serverKey = serverKey.ToArray();
@@ -34,10 +34,10 @@ public sealed class ScramKeys
     /// Derives the keys. The time depends on <paramref name="iterations"/> (about a millisecond for 4,096): see
     /// <see cref="ScramKeyCache"/>.
     /// </summary>
-    /// <param name="password">The original password, which is prepared here.</param>
+    /// <param name="password">The original password; SASLprep is applied here.</param>
     public static ScramKeys Derive(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
-        Span<byte> salted = stackalloc byte[Length];
+        Span<byte> salted = stackalloc byte[KeyLength];
         Rfc2898DeriveBytes.Pbkdf2(SaslPrep.Prepare(password), salt, salted, iterations, HashAlgorithmName.SHA256);
         ScramKeys keys = new(HMACSHA256.HashData(salted, "Client Key"u8), HMACSHA256.HashData(salted, "Server Key"u8));
         CryptographicOperations.ZeroMemory(salted);

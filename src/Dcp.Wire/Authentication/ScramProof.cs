@@ -10,7 +10,7 @@ internal static class ScramProof
 
     public static byte[] Sign(ReadOnlySpan<byte> key, byte[] authMessage) => HMACSHA256.HashData(key, authMessage);
 
-    /// <summary>Key and signature result in the proof, and proof and signature in the key.</summary>
+    /// <summary>Computes the proof from key and signature, or the key from proof and signature.</summary>
     public static byte[] Xor(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         var result = left.ToArray();

@@ -27,7 +27,7 @@ public sealed class ScramSalts
         new(
             iterations,
             GetSalt(user),
-            RandomNumberGenerator.GetBytes(ScramKeys.Length),
-            RandomNumberGenerator.GetBytes(ScramKeys.Length)
+            RandomNumberGenerator.GetBytes(ScramKeys.KeyLength),
+            RandomNumberGenerator.GetBytes(ScramKeys.KeyLength)
         );
 }

@@ -21,7 +21,7 @@ public sealed class ScramServer
     private string? _nonce;
 
     /// <param name="verifier">The user's verifier.</param>
-    /// <param name="offeredBinding">A bound one if SCRAM-SHA-256-PLUS was offered; otherwise null.</param>
+    /// <param name="offeredBinding">The TLS channel binding if SCRAM-SHA-256-PLUS was offered; otherwise null.</param>
     public ScramServer(ScramVerifier verifier, ChannelBinding? offeredBinding = null)
         : this(verifier, false, offeredBinding, ScramReader.CreateNonce()) { }
 
@@ -62,27 +62,27 @@ public sealed class ScramServer
             return Fail("out of order");
         if (!ScramReader.IsPlausible(clientFirst))
             return Fail("malformed client-first-message");
-        ScramReader text = new(clientFirst);
-        if (!text.TryReadField(out var flag))
+        ScramReader reader = new(clientFirst);
+        if (!reader.TryReadField(out var flag))
             return Fail("malformed client-first-message");
         if (!TryBind(mechanism, flag))
             return false;
-        if (!text.TryReadField(out var identity))
+        if (!reader.TryReadField(out var identity))
             return Fail("malformed client-first-message");
         if (identity.Length > 0)
             return Fail("client uses authorization identity, but it is not supported");
-        _clientFirstBare = text.Rest;
-        if (!text.TryReadAny(out var name, out _))
+        _clientFirstBare = reader.Rest;
+        if (!reader.TryReadAny(out var name, out _))
             return Fail("malformed client-first-message");
         if (name == 'm')
             return Fail("client requires an unsupported SCRAM extension");
-        if (name != 'n' || !text.TryRead('r', out var clientNonce))
+        if (name != 'n' || !reader.TryRead('r', out var clientNonce))
             return Fail("malformed client-first-message");
         if (!ScramReader.IsPrintable(clientNonce))
             return Fail("non-printable characters in SCRAM nonce");
-        while (!text.AtEnd)
+        while (!reader.AtEnd)
         {
-            if (!text.TryReadAny(out _, out _))
+            if (!reader.TryReadAny(out _, out _))
                 return Fail("malformed client-first-message");
         }
         _nonce = clientNonce + _serverNonce;
@@ -150,19 +150,19 @@ public sealed class ScramServer
         proof = [];
         if (!ScramReader.IsPlausible(clientFinal))
             return false;
-        ScramReader text = new(clientFinal);
-        if (!text.TryRead('c', out var binding) || binding != _binding!.Encode())
+        ScramReader reader = new(clientFinal);
+        if (!reader.TryRead('c', out var binding) || binding != _binding!.Encode())
             return false;
-        if (!text.TryRead('r', out var nonce) || nonce != _nonce)
+        if (!reader.TryRead('r', out var nonce) || nonce != _nonce)
             return false;
         // Extensions are skipped; the proof is the last attribute, and everything before it is signed.
-        while (text.TryReadAny(out var name, out var value))
+        while (reader.TryReadAny(out var name, out var value))
         {
             if (name != 'p')
                 continue;
             var message = Encoding.Latin1.GetString(clientFinal);
             withoutProof = message[..(message.Length - value.Length - ",p=".Length)];
-            return text.AtEnd && StrictBase64.TryDecodeKey(value, out proof);
+            return reader.AtEnd && StrictBase64.TryDecodeKey(value, out proof);
         }
         return false;
     }

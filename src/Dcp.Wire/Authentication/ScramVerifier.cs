@@ -49,17 +49,20 @@ public sealed class ScramVerifier
         var halves = secret[Prefix.Length..].Split('$');
         if (
             halves.Length != 2
-            || halves[0].Split(':') is not [var count, var salt]
-            || halves[1].Split(':') is not [var stored, var server]
+            || halves[0].Split(':') is not [var iterationsText, var salt]
+            || halves[1].Split(':') is not [var storedKeyText, var serverKeyText]
         )
             return false;
-        if (!int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations) || iterations < 1)
+        if (
+            !int.TryParse(iterationsText, NumberStyles.None, CultureInfo.InvariantCulture, out var iterations)
+            || iterations < 1
+        )
             return false;
         if (!StrictBase64.TryDecode(salt, out var saltBytes) || saltBytes.Length == 0)
             return false;
         if (
-            !StrictBase64.TryDecodeKey(stored, out var storedKey)
-            || !StrictBase64.TryDecodeKey(server, out var serverKey)
+            !StrictBase64.TryDecodeKey(storedKeyText, out var storedKey)
+            || !StrictBase64.TryDecodeKey(serverKeyText, out var serverKey)
         )
             return false;
         verifier = new(iterations, saltBytes, storedKey, serverKey);

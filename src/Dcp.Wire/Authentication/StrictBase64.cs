@@ -16,7 +16,7 @@ internal static class StrictBase64
 
     /// <summary>Decodes a text with exactly the length of a key.</summary>
     public static bool TryDecodeKey(string text, out byte[] bytes) =>
-        TryDecode(text, out bytes) && bytes.Length == ScramKeys.Length;
+        TryDecode(text, out bytes) && bytes.Length == ScramKeys.KeyLength;
 
     public static string Encode(ReadOnlySpan<byte> bytes) => Convert.ToBase64String(bytes);
 

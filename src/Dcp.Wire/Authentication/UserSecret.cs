@@ -8,9 +8,11 @@ namespace Dcp.Wire.Authentication;
 /// </summary>
 public sealed class UserSecret
 {
-    private readonly byte[] _plain;
+    private readonly byte[] _password;
 
-    /// <summary>Derived from the password once, with these salts.</summary>
+    /// <summary>
+    /// The verifier derived from a clear-text password, with the user and salts that it is valid for.
+    /// </summary>
     private volatile CachedVerifier? _cachedVerifier;
 
     private UserSecret(SecretKind kind, string? text = null, ScramVerifier? verifier = null)
@@ -19,7 +21,7 @@ public sealed class UserSecret
         Text = text;
         Md5Hash = kind == SecretKind.Md5 ? text : null;
         Verifier = verifier;
-        _plain = kind == SecretKind.Plain ? Encoding.UTF8.GetBytes(text!) : [];
+        _password = kind == SecretKind.Plain ? Encoding.UTF8.GetBytes(text!) : [];
     }
 
     public static UserSecret UnknownUser { get; } = new(SecretKind.UnknownUser);
@@ -32,7 +34,7 @@ public sealed class UserSecret
     public string? Text { get; }
 
     /// <summary>The password for <see cref="SecretKind.Plain"/>; otherwise empty.</summary>
-    public ReadOnlySpan<byte> Password => _plain;
+    public ReadOnlySpan<byte> Password => _password;
 
     /// <summary>The hash for <see cref="SecretKind.Md5"/>.</summary>
     public string? Md5Hash { get; }
@@ -40,20 +42,20 @@ public sealed class UserSecret
     /// <summary>The verifier for <see cref="SecretKind.Scram"/>.</summary>
     public ScramVerifier? Verifier { get; }
 
-    /// <summary><see cref="GetVerifier"/> answers without deriving keys.</summary>
+    /// <summary><see cref="GetVerifier"/> would return without deriving keys.</summary>
     internal bool HasCachedVerifier(string user, FrontendLoginOptions options) =>
         FindCachedVerifier(user, options) is not null
-        || options.Cache.Contains(_plain, options.Salts.GetSalt(user), options.Iterations);
+        || options.Cache.Contains(_password, options.Salts.GetSalt(user), options.Iterations);
 
     /// <summary>
-    /// The verifier that compares a clear-text password in SCRAM. Derives keys unless they are cached.
+    /// The SCRAM verifier for a clear-text password. Derives keys unless they are cached.
     /// </summary>
     internal ScramVerifier GetVerifier(string user, FrontendLoginOptions options)
     {
         if (FindCachedVerifier(user, options) is { } cached)
             return cached;
         var salt = options.Salts.GetSalt(user);
-        var keys = options.Cache.Get(_plain, salt, options.Iterations);
+        var keys = options.Cache.Get(_password, salt, options.Iterations);
         var verifier = ScramVerifier.FromKeys(keys, salt, options.Iterations);
         _cachedVerifier = new CachedVerifier(user, options.Salts, verifier);
         return verifier;

@@ -19,22 +19,22 @@ public sealed class MessageAssembler : IDisposable
     /// <summary>PostgreSQL's limit of a startup packet, its length field included.</summary>
     public const int MaxStartupLength = 10_000;
 
-    private readonly int _maxBody;
+    private readonly int _maxBodyLength;
     private readonly ArrayPool<byte> _pool;
     private MessageScanner _scanner = new(int.MaxValue);
     private byte[]? _buffer;
-    private int _filled;
+    private int _bodyFilled;
     private int _bodyLength;
-    private int _startupFilled;
+    private int _lengthBytesRead;
     private int _startupLength;
     private bool _inBody;
 
-    /// <param name="maxBody">Longest body that is collected, in bytes.</param>
+    /// <param name="maxBodyLength">Longest body that is collected, in bytes.</param>
     /// <param name="pool">The pool for buffers; the shared one by default.</param>
-    public MessageAssembler(int maxBody, ArrayPool<byte>? pool = null)
+    public MessageAssembler(int maxBodyLength, ArrayPool<byte>? pool = null)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(maxBody);
-        _maxBody = maxBody;
+        ArgumentOutOfRangeException.ThrowIfNegative(maxBodyLength);
+        _maxBodyLength = maxBodyLength;
         _pool = pool ?? ArrayPool<byte>.Shared;
     }
 
@@ -51,23 +51,23 @@ public sealed class MessageAssembler : IDisposable
         consumed = 0;
         if (!_inBody)
         {
-            var header = _scanner.Next(chunk, out consumed);
+            var scanResult = _scanner.Next(chunk, out consumed);
             type = _scanner.Type;
-            if (header == ScanResult.BadLength)
+            if (scanResult == ScanResult.BadLength)
                 return AssembleResult.BadLength;
-            if (header == ScanResult.NeedHeader)
+            if (scanResult == ScanResult.NeedHeader)
             {
                 ReturnBuffer();
                 return AssembleResult.NeedMore;
             }
-            var begun = Begin(_scanner.BodyLength);
-            if (begun != AssembleResult.NeedMore)
-                return begun;
+            var beginResult = Begin(_scanner.BodyLength);
+            if (beginResult != AssembleResult.NeedMore)
+                return beginResult;
         }
         type = _scanner.Type;
-        _scanner.Next(chunk[consumed..], out var part);
-        var result = Add(chunk.Slice(consumed, part), out body);
-        consumed += part;
+        _scanner.Next(chunk[consumed..], out var partLength);
+        var result = Add(chunk.Slice(consumed, partLength), out body);
+        consumed += partLength;
         return result;
     }
 
@@ -82,24 +82,24 @@ public sealed class MessageAssembler : IDisposable
         if (!_inBody)
         {
             ReturnBuffer();
-            while (_startupFilled < 4 && consumed < chunk.Length)
+            while (_lengthBytesRead < 4 && consumed < chunk.Length)
             {
                 _startupLength = (_startupLength << 8) | chunk[consumed++];
-                _startupFilled++;
+                _lengthBytesRead++;
             }
-            if (_startupFilled < 4)
+            if (_lengthBytesRead < 4)
                 return AssembleResult.NeedMore;
             if (_startupLength is < 8 or > MaxStartupLength)
                 return AssembleResult.BadLength;
-            var begun = Begin(_startupLength - 4);
-            if (begun != AssembleResult.NeedMore)
-                return begun;
+            var beginResult = Begin(_startupLength - 4);
+            if (beginResult != AssembleResult.NeedMore)
+                return beginResult;
         }
-        var part = Math.Min(_bodyLength - _filled, chunk.Length - consumed);
-        var result = Add(chunk.Slice(consumed, part), out body);
-        consumed += part;
+        var partLength = Math.Min(_bodyLength - _bodyFilled, chunk.Length - consumed);
+        var result = Add(chunk.Slice(consumed, partLength), out body);
+        consumed += partLength;
         if (result == AssembleResult.Message)
-            _startupFilled = _startupLength = 0;
+            _lengthBytesRead = _startupLength = 0;
         return result;
     }
 
@@ -113,7 +113,7 @@ public sealed class MessageAssembler : IDisposable
         if (bodyLength < 0)
             return AssembleResult.BadLength;
         _bodyLength = bodyLength;
-        if (bodyLength > _maxBody)
+        if (bodyLength > _maxBodyLength)
             return AssembleResult.TooLong;
         _inBody = true;
         return AssembleResult.NeedMore;
@@ -126,10 +126,10 @@ public sealed class MessageAssembler : IDisposable
     /// caller.</exception>
     public AssembleResult Add(ReadOnlySpan<byte> part, out ReadOnlySpan<byte> body)
     {
-        if (!_inBody || part.Length > _bodyLength - _filled)
+        if (!_inBody || part.Length > _bodyLength - _bodyFilled)
             throw new InvalidOperationException("The part does not belong to the message.");
         body = default;
-        if (_filled == 0 && part.Length == _bodyLength)
+        if (_bodyFilled == 0 && part.Length == _bodyLength)
         {
             _inBody = false;
             body = part;
@@ -138,9 +138,9 @@ public sealed class MessageAssembler : IDisposable
         if (part.IsEmpty)
             return AssembleResult.NeedMore;
         _buffer ??= _pool.Rent(_bodyLength);
-        part.CopyTo(_buffer.AsSpan(_filled));
-        _filled += part.Length;
-        if (_filled < _bodyLength)
+        part.CopyTo(_buffer.AsSpan(_bodyFilled));
+        _bodyFilled += part.Length;
+        if (_bodyFilled < _bodyLength)
             return AssembleResult.NeedMore;
         _inBody = false;
         body = _buffer.AsSpan(0, _bodyLength);
@@ -154,10 +154,10 @@ public sealed class MessageAssembler : IDisposable
     public void Reset()
     {
         ReturnBuffer();
-        if (_scanner.AtBoundary && _startupFilled == 0)
+        if (_scanner.AtBoundary && _lengthBytesRead == 0)
             return;
         _scanner = new MessageScanner(int.MaxValue);
-        _startupFilled = _startupLength = 0;
+        _lengthBytesRead = _startupLength = 0;
     }
 
     public void Dispose() => Reset();
@@ -168,11 +168,11 @@ public sealed class MessageAssembler : IDisposable
         {
             _buffer = null;
             // The bodies of logins and statements are secret, so the buffer's next user must not find them.
-            buffer.AsSpan(0, _filled).Clear();
+            buffer.AsSpan(0, _bodyFilled).Clear();
             _pool.Return(buffer);
         }
         _inBody = false;
-        _filled = 0;
+        _bodyFilled = 0;
         _bodyLength = 0;
     }
 }

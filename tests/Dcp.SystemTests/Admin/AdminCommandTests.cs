@@ -5,11 +5,11 @@ using Dcp.Workload.Database;
 
 namespace Dcp.SystemTests.Admin;
 
-/// <summary><c>dcp admin</c> against a running dcp, and against the peer that it has the console of.</summary>
+/// <summary><c>dcp admin</c> against a running dcp, and against PgBouncer, whose console dcp implements.</summary>
 public sealed class AdminCommandTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Tables_csv_and_json_are_the_same()
+    public async Task Table_CSV_and_JSON_output_show_the_same_data()
     {
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 3))
@@ -80,7 +80,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
     [InlineData("postgresql://admin@127.0.0.1")]
     [InlineData("host=127.0.0.1 nonsense=1", "SHOW VERSION")]
     [InlineData("--csv", "--json", "host=127.0.0.1", "SHOW VERSION")]
-    public async Task A_wrong_command_line_is_code_2_and_reports_why(params string[] arguments)
+    public async Task An_invalid_command_line_exits_with_code_2_and_an_error(params string[] arguments)
     {
         var result = await DcpProcess.RunAsync(["admin", .. arguments]);
 
@@ -89,15 +89,15 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task The_file_leads_to_the_unix_socket_where_no_password_is_needed()
+    public async Task The_config_option_connects_to_the_unix_socket_without_a_password()
     {
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
         );
         string[] command = ["admin", "--config", Path.Combine(pooler.Directory, "pooler.ini"), "SHOW", "VERSION"];
-        var binary = await DcpBinary.PathAsync();
+        var binary = await DcpBinary.GetPathAsync();
         var copy = Path.Combine(pooler.Directory, Path.GetFileName(binary));
-        var ownUser = UnixAccount.ForDatabase() is { } account
+        var result = UnixAccount.ForDatabase() is { } account
             ? await Tool.RunAsync(
                 "setpriv",
                 [
@@ -112,7 +112,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
 
         Assert.Matches(
             $@"^version\n-+\nPgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n$",
-            ownUser.EnsureSuccess().Output
+            result.EnsureSuccess().Output
         );
     }
 
@@ -123,10 +123,10 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync(database);
         await connection.ExecuteAsync("begin");
-        var admin = $"'{await DcpBinary.PathAsync()}' admin '{GetUri(pooler, Users.Admin)}'";
+        var admin = $"'{await DcpBinary.GetPathAsync()}' admin '{GetUri(pooler, Users.Admin)}'";
 
-        // Twice, as by timeout, which signals its child and then the process group. What comes later than an echo is
-        // another interruption.
+        // Sends SIGINT twice, like timeout(1), which signals its child and then the process group. A late second signal
+        // counts as a new interruption, so that attempt is repeated.
         for (var attempt = 0; ; attempt++)
         {
             var pause = await Tool.RunAsync(
@@ -144,8 +144,9 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
                     """,
                 ]
             );
-            var isEcho = int.Parse(pause.Output.Split("gap ")[1].Split('\n')[0], CultureInfo.InvariantCulture) < 100;
-            if (!isEcho && attempt < 20)
+            var isDuplicateSignal =
+                int.Parse(pause.Output.Split("gap ")[1].Split('\n')[0], CultureInfo.InvariantCulture) < 100;
+            if (!isDuplicateSignal && attempt < 20)
             {
                 await pooler.ConsoleAsync("RESUME");
                 continue;

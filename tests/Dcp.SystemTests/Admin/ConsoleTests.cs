@@ -5,7 +5,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Admin;
 
 /// <summary>
-/// The console as its users meet it: psql, over TCP and over the Unix socket, with real servers behind.
+/// Tests the console with psql, over TCP and the Unix socket, with real servers.
 /// </summary>
 public sealed class ConsoleTests(PostgresFixture postgres)
 {
@@ -48,7 +48,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task The_process_own_user_needs_no_password_on_the_unix_socket()
+    public async Task The_process_owner_needs_no_password_on_the_unix_socket()
     {
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
@@ -68,15 +68,15 @@ public sealed class ConsoleTests(PostgresFixture postgres)
             "SHOW HELP",
             conninfo,
         ];
-        var ownUser = UnixAccount.ForDatabase() is { } account
+        var result = UnixAccount.ForDatabase() is { } account
             ? await Tool.RunAsync(
                 "setpriv",
                 [$"--reuid={account.Uid}", $"--regid={account.Gid}", "--clear-groups", .. psql]
             )
             : await Tool.RunAsync(psql[0], psql[1..]);
 
-        Assert.Matches($@"^PgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n", ownUser.EnsureSuccess().Output);
-        Assert.Contains("NOTICE:  Console usage", ownUser.Error, StringComparison.Ordinal);
+        Assert.Matches($@"^PgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n", result.EnsureSuccess().Output);
+        Assert.Contains("NOTICE:  Console usage", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

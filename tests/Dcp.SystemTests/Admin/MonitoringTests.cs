@@ -13,23 +13,23 @@ public sealed class MonitoringTests(PostgresFixture postgres)
         + "local_port int, connect_time timestamptz, request_time timestamptz, wait int, wait_us int, close_needed int, "
         + "ptr text, link text, remote_pid int, tls text, application_name text, prepared_statements int, id int";
 
-    private static readonly (string Show, string Columns)[] s_shows =
+    private static readonly (string Subject, string Columns)[] s_showColumns =
     [
         ("clients", SocketColumns),
         ("servers", SocketColumns),
-        ("sockets", SocketColumns + Repeat("bigint", 7)),
-        ("pools", $"db text, usr text{Repeat("int", 13)}, pool_mode text, load_balance_hosts text"),
-        ("stats", $"db text{Repeat("bigint", 24)}"),
-        ("stats_totals", $"db text{Repeat("bigint", 12)}"),
-        ("stats_averages", $"db text{Repeat("bigint", 12)}"),
+        ("sockets", SocketColumns + FormatColumns("bigint", 7)),
+        ("pools", $"db text, usr text{FormatColumns("int", 13)}, pool_mode text, load_balance_hosts text"),
+        ("stats", $"db text{FormatColumns("bigint", 24)}"),
+        ("stats_totals", $"db text{FormatColumns("bigint", 12)}"),
+        ("stats_averages", $"db text{FormatColumns("bigint", 12)}"),
         ("totals", "name text, value bigint"),
         (
             "databases",
             "name text, host text, port int, db text, force_user text, pool_size int, min_pool_size int, "
                 + "reserve_pool_size int, server_lifetime int, pool_mode text, load_balance_hosts text"
-                + Repeat("int", 6)
+                + FormatColumns("int", 6)
         ),
-        ("users", $"name text, pool_size text, reserve_pool_size text, pool_mode text{Repeat("int", 4)}"),
+        ("users", $"name text, pool_size text, reserve_pool_size text, pool_mode text{FormatColumns("int", 4)}"),
         ("lists", "list text, items int"),
         ("config", "key text, value text, standard text, changeable boolean"),
         ("dns_hosts", "hostname text, ttl bigint, addrs text"),
@@ -52,12 +52,12 @@ public sealed class MonitoringTests(PostgresFixture postgres)
         await connection.ExecuteAsync("create extension dblink");
         var console = $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin}";
 
-        foreach (var (show, columns) in s_shows)
+        foreach (var (subject, columns) in s_showColumns)
         {
             var rows = await connection.ScalarAsync(
-                $"select count(*) from dblink('{console}', 'show {show}') as t({columns})"
+                $"select count(*) from dblink('{console}', 'show {subject}') as t({columns})"
             );
-            Assert.True(rows != "0" || show == "dns_zones", show);
+            Assert.True(rows != "0" || subject == "dns_zones", subject);
         }
 
         Assert.Contains(
@@ -69,10 +69,10 @@ public sealed class MonitoringTests(PostgresFixture postgres)
         );
 
         // pgbouncer_fdw takes the version apart at its dots.
-        const string Number = "split_part(substring(version from '\\d.+'), '.', {0})::int";
+        const string VersionPartSql = "split_part(substring(version from '\\d.+'), '.', {0})::int";
         var version = string.Join(
             " || '.' || ",
-            Enumerable.Range(1, 3).Select(part => Number.Replace("{0}", $"{part}"))
+            Enumerable.Range(1, 3).Select(part => VersionPartSql.Replace("{0}", $"{part}"))
         );
         Assert.Matches(
             @"^1\.\d+\.\d+$",
@@ -82,6 +82,6 @@ public sealed class MonitoringTests(PostgresFixture postgres)
         );
     }
 
-    private static string Repeat(string type, int count) =>
+    private static string FormatColumns(string type, int count) =>
         string.Concat(Enumerable.Range(1, count).Select(number => $", {type}{number} {type}"));
 }

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Admin;
 public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
 {
     private const string Secret = @"a:b\c d";
-    private const string Escaped = @"a\:b\\c d";
+    private const string EscapedSecret = @"a\:b\\c d";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-pgpass-").FullName;
 
@@ -23,15 +23,15 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
         var entry = $"{pooler.Port}:pgbouncer:{Users.Admin}";
         (string Text, bool IsAccepted)[] files =
         [
-            ($"127.0.0.1:{entry}:{Escaped}\n", true),
-            ($"127.0.0.1:{entry}:{Escaped}\r\n", true),
-            ($"# a comment\n\n*:*:*:*:{Escaped}", true),
+            ($"127.0.0.1:{entry}:{EscapedSecret}\n", true),
+            ($"127.0.0.1:{entry}:{EscapedSecret}\r\n", true),
+            ($"# a comment\n\n*:*:*:*:{EscapedSecret}", true),
             ($"127.0.0.1:{entry}:{Secret}\n", false),
-            ($"*:*:*:*:wrong\n127.0.0.1:{entry}:{Escaped}\n", false),
-            ($"localhost:{entry}:{Escaped}\n", false),
-            ($"*:*:app:*:wrong\n*:*:pgbouncer:*:{Escaped}\n", true),
-            ($@"\127.0.0.1:{entry}:{Escaped}" + "\n", true),
-            ($" 127.0.0.1:{entry}:{Escaped}\n", false),
+            ($"*:*:*:*:wrong\n127.0.0.1:{entry}:{EscapedSecret}\n", false),
+            ($"localhost:{entry}:{EscapedSecret}\n", false),
+            ($"*:*:app:*:wrong\n*:*:pgbouncer:*:{EscapedSecret}\n", true),
+            ($@"\127.0.0.1:{entry}:{EscapedSecret}" + "\n", true),
+            ($" 127.0.0.1:{entry}:{EscapedSecret}\n", false),
             ("127.0.0.1\n", false),
         ];
         var path = Path.Combine(_directory, "pgpass");
@@ -52,9 +52,9 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
 
         // The file is only readable by its owner. A file named in the connection string is used before that of the
         // environment, and error messages name the file.
-        await File.WriteAllTextAsync(path, $"*:*:*:*:{Escaped}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(path, $"*:*:*:*:{EscapedSecret}", TestContext.Current.CancellationToken);
         var fromNamedFile = await RunWithFileAsync(
-            await DcpBinary.PathAsync(),
+            await DcpBinary.GetPathAsync(),
             ["top", "--once", "--interval", "0.1", $"{Conninfo(pooler)} passfile={path}"],
             "/nowhere"
         );
@@ -70,10 +70,10 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
 
         await File.WriteAllTextAsync(path, "*:*:*:*:wrong", TestContext.Current.CancellationToken);
         File.SetUnixFileMode(path, UnixFileMode.UserRead);
-        var wrong = await RunAdminAsync(pooler, path);
+        var wrongPassword = await RunAdminAsync(pooler, path);
         Assert.EndsWith(
             $"SASL authentication failed (the password is from \"{path}\")\n",
-            wrong.Error,
+            wrongPassword.Error,
             StringComparison.Ordinal
         );
     }
@@ -82,7 +82,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
         $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin} sslmode=disable";
 
     private static async Task<ToolResult> RunAdminAsync(PoolerProcess pooler, string file) =>
-        await RunWithFileAsync(await DcpBinary.PathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], file);
+        await RunWithFileAsync(await DcpBinary.GetPathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], file);
 
     private static Task<ToolResult> RunWithFileAsync(string program, string[] arguments, string file) =>
         Tool.RunAsync(

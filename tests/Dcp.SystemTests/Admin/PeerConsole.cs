@@ -7,8 +7,7 @@ using Dcp.Wire;
 namespace Dcp.SystemTests.Admin;
 
 /// <summary>
-/// An administrator at a pooler's console who sees what drivers see: columns with their types, tags, and every field of
-/// an error.
+/// A console client that returns protocol details: column types, command tags and error fields.
 /// </summary>
 internal sealed class PeerConsole : IDisposable
 {
@@ -55,16 +54,16 @@ internal sealed class PeerConsole : IDisposable
                     return received;
             }
 
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-            limit.CancelAfter(TimeSpan.FromSeconds(30));
-            var count = await _socket.ReceiveAsync(_buffer, limit.Token);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+            timeout.CancelAfter(TimeSpan.FromSeconds(30));
+            var count = await _socket.ReceiveAsync(_buffer, timeout.Token);
             if (count == 0)
                 return [.. received, "the end"];
             _input = _buffer.AsMemory(0, count);
         }
     }
 
-    /// <summary>True: that was the last message; null: there is none.</summary>
+    /// <summary>Reads one message. Returns true for ReadyForQuery, and null if more input is needed.</summary>
     private bool? ReadNextMessage(List<string> received)
     {
         var result = _assembler.Next(_input.Span, out var consumed, out var type, out var body);

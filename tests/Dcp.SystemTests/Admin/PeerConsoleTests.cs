@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Admin;
 /// </summary>
 public sealed class PeerConsoleTests(PostgresFixture postgres)
 {
-    private static readonly string[] s_shows =
+    private static readonly string[] s_showSubjects =
     [
         "CLIENTS",
         "SERVERS",
@@ -69,14 +69,14 @@ public sealed class PeerConsoleTests(PostgresFixture postgres)
         using var dcpConsole = await PeerConsole.OpenAsync(dcp);
         using var peerConsole = await PeerConsole.OpenAsync(peer);
         List<string> differences = [];
-        foreach (var show in s_shows)
+        foreach (var subject in s_showSubjects)
         {
             var (dcpResponse, peerResponse) = (
-                await dcpConsole.QueryAsync($"SHOW {show}"),
-                await peerConsole.QueryAsync($"SHOW {show}")
+                await dcpConsole.QueryAsync($"SHOW {subject}"),
+                await peerConsole.QueryAsync($"SHOW {subject}")
             );
             if (dcpResponse[^1] != peerResponse[^1])
-                differences.Add($"{show}: {dcpResponse[^1]} instead of {peerResponse[^1]}");
+                differences.Add($"{subject}: {dcpResponse[^1]} instead of {peerResponse[^1]}");
             if (peerResponse.Count == 1)
                 continue;
 
@@ -91,7 +91,7 @@ public sealed class PeerConsoleTests(PostgresFixture postgres)
             }
 
             if (expected.Count > 0)
-                differences.Add($"{show}: {string.Join(' ', expected)} missing or elsewhere in {dcpResponse[0]}");
+                differences.Add($"{subject}: {string.Join(' ', expected)} missing or elsewhere in {dcpResponse[0]}");
         }
 
         Assert.Empty(differences);

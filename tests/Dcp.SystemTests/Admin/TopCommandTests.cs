@@ -21,9 +21,9 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
         Assert.All(ParseScreens(parts[0]), screen =>
             Assert.Equal((24, 80), (screen.Length, screen.Max(line => line.Length)))
         );
-        var small = ParseScreens(parts[1])[^1];
-        Assert.Equal(12, small.Length);
-        Assert.All(small, line => Assert.InRange(line.Length, 0, 50));
+        var resizedScreen = ParseScreens(parts[1])[^1];
+        Assert.Equal(12, resizedScreen.Length);
+        Assert.All(resizedScreen, line => Assert.InRange(line.Length, 0, 50));
         Assert.Contains(ParseScreens(parts[0])[0], line => line.StartsWith("POOL ", StringComparison.Ordinal));
     }
 
@@ -91,7 +91,7 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
         var script = Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Admin", "TopTerminal.py");
         var result = await Tool.RunAsync(
             "python3",
-            [script, .. prefix, await DcpBinary.PathAsync(), "top", GetUri(pooler), "--interval", "0.3"],
+            [script, .. prefix, await DcpBinary.GetPathAsync(), "top", GetUri(pooler), "--interval", "0.3"],
             environment: new Dictionary<string, string> { ["TERM"] = "xterm-256color" }
         );
         return result.EnsureSuccess().Output;

@@ -9,22 +9,22 @@ namespace Dcp.SystemTests.Bench;
 public sealed class BenchTests : IDisposable
 {
     /// <summary>A round includes its logins, which the database is slow to answer on a busy machine.</summary>
-    private const string Seconds = "3";
+    private const string RoundSeconds = "3";
 
-    // A bound for what never ends.
+    // Only limits a run that hangs.
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(5);
 
-    // A place for temporary files that only these tests use, and that the database's account can reach.
-    private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-test-bench-").FullName;
+    // Private to these tests, but accessible to the database's Unix account.
+    private readonly string _tempDirectory = Directory.CreateTempSubdirectory("dcp-test-bench-").FullName;
 
-    public BenchTests() => File.SetUnixFileMode(_scratch, (UnixFileMode)0b111_101_101);
+    public BenchTests() => File.SetUnixFileMode(_tempDirectory, (UnixFileMode)0b111_101_101);
 
-    public void Dispose() => Directory.Delete(_scratch, recursive: true);
+    public void Dispose() => Directory.Delete(_tempDirectory, recursive: true);
 
     [Fact]
     public async Task A_comparison_reports_every_series_and_leaves_nothing_behind()
     {
-        var file = Path.Combine(_scratch, "bench.json");
+        var file = Path.Combine(_tempDirectory, "bench.json");
         var result = await CompareAsync(
             "--json",
             file,
@@ -33,7 +33,7 @@ public sealed class BenchTests : IDisposable
             "--rounds",
             "1",
             "--seconds",
-            Seconds,
+            RoundSeconds,
             "--scale",
             "1"
         );
@@ -50,13 +50,13 @@ public sealed class BenchTests : IDisposable
             Assert.True(s.GetProperty("samples")[0].GetProperty("cpuMicroseconds").GetDouble() > 0)
         );
         Assert.Contains("PgBouncer", result.Output, StringComparison.Ordinal);
-        Assert.Equal([file], Directory.GetFileSystemEntries(_scratch));
+        Assert.Equal([file], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     [Theory]
     [InlineData("--auth", "scram-sha-256")]
     [InlineData("--tls")]
-    public async Task Logins_are_compared_without_a_transaction(params string[] kind)
+    public async Task Logins_are_compared_without_a_transaction(params string[] loginOptions)
     {
         var result = await CompareAsync([
             "--work",
@@ -67,7 +67,7 @@ public sealed class BenchTests : IDisposable
             "1",
             "--seconds",
             "1",
-            .. kind,
+            .. loginOptions,
         ]);
 
         result.EnsureSuccess();
@@ -87,7 +87,7 @@ public sealed class BenchTests : IDisposable
             "--rounds",
             "1",
             "--seconds",
-            Seconds,
+            RoundSeconds,
             "--scale",
             "1"
         );
@@ -97,10 +97,12 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_habit_runs_in_its_own_mode_and_through_a_delay()
+    public async Task A_client_habit_runs_in_its_protocol_mode_with_added_latency()
     {
         var result = await BenchAsync([
-            .. $"--work call --delay 1 --targets dcp --clients 2 --rounds 1 --seconds {Seconds} --scale 1".Split(' '),
+            .. $"--work call --delay 1 --targets dcp --clients 2 --rounds 1 --seconds {RoundSeconds} --scale 1".Split(
+                ' '
+            ),
         ]);
 
         result.EnsureSuccess();
@@ -111,7 +113,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task A_comparison_with_HAProxy_reports_every_part_it_was_asked_for()
     {
-        var file = Path.Combine(_scratch, "balancer.json");
+        var file = Path.Combine(_tempDirectory, "balancer.json");
         var result = await BenchAsync(
             "balancer",
             "--parts",
@@ -123,7 +125,7 @@ public sealed class BenchTests : IDisposable
             "--rounds",
             "1",
             "--seconds",
-            Seconds,
+            RoundSeconds,
             "--scale",
             "1"
         );
@@ -141,13 +143,13 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(2, report.RootElement.GetProperty("passthrough").GetArrayLength());
         Assert.Equal(2, report.RootElement.GetProperty("front").GetArrayLength());
         Assert.Contains("dcp / haproxy", result.Output, StringComparison.Ordinal);
-        Assert.Equal([file], Directory.GetFileSystemEntries(_scratch));
+        Assert.Equal([file], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     [Fact]
     public async Task A_comparison_of_COPY_reports_both_directions_through_every_target()
     {
-        var file = Path.Combine(_scratch, "copy.json");
+        var file = Path.Combine(_tempDirectory, "copy.json");
         var result = await BenchAsync("copy", "--clients", "2", "--megabytes", "5", "--rounds", "1", "--json", file);
 
         result.EnsureSuccess();
@@ -161,13 +163,13 @@ public sealed class BenchTests : IDisposable
             Assert.True(s.GetProperty("samples")[0].GetProperty("megabytesPerSecond").GetDouble() > 0)
         );
         Assert.Contains("dcp / pgbouncer, in: CPU", result.Output, StringComparison.Ordinal);
-        Assert.Equal([file], Directory.GetFileSystemEntries(_scratch));
+        Assert.Equal([file], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     [Fact]
     public async Task Growth_is_reported_for_every_case_at_three_sizes()
     {
-        var file = Path.Combine(_scratch, "growth.json");
+        var file = Path.Combine(_tempDirectory, "growth.json");
         var result = await BenchAsync("growth", "--quick", "--json", file);
 
         result.EnsureSuccess();
@@ -176,7 +178,7 @@ public sealed class BenchTests : IDisposable
         Assert.Equal(11, rows.Length);
         Assert.All(rows, row => Assert.Equal(3, row.GetProperty("milliseconds").GetArrayLength()));
         Assert.All(result.Output.Split('\n'), line => Assert.InRange(line.Length, 0, 100));
-        Assert.Equal([file], Directory.GetFileSystemEntries(_scratch));
+        Assert.Equal([file], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     [Fact]
@@ -185,7 +187,7 @@ public sealed class BenchTests : IDisposable
         // env: tests that run in the background of a shell have SIGINT ignored, and would pass that on.
         string[] command =
         [
-            await DcpBinary.PathAsync(),
+            await DcpBinary.GetPathAsync(),
             "bench",
             "--targets",
             "direct,pgbouncer",
@@ -199,7 +201,7 @@ public sealed class BenchTests : IDisposable
             RedirectStandardError = true,
             RedirectStandardOutput = true,
         };
-        info.Environment["TMPDIR"] = _scratch;
+        info.Environment["TMPDIR"] = _tempDirectory;
         using var bench = Process.Start(info)!;
         string? line;
         do
@@ -212,13 +214,13 @@ public sealed class BenchTests : IDisposable
         await bench.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(128 + Signals.Int, bench.ExitCode);
-        Assert.Empty(Directory.GetFileSystemEntries(_scratch));
+        Assert.Empty(Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     [Fact]
     public async Task An_overload_is_reported_with_a_chart_and_leaves_nothing_behind()
     {
-        var chart = Path.Combine(_scratch, "overload.svg");
+        var chart = Path.Combine(_tempDirectory, "overload.svg");
         var result = await BenchAsync([
             .. "overload --targets dcp --loads 2 --seconds 3 --after 1 --chart".Split(' '),
             chart,
@@ -227,7 +229,7 @@ public sealed class BenchTests : IDisposable
         Assert.Matches(@"plain +2x +dcp.* \d+ %", result.EnsureSuccess().Output);
         var line = XDocument.Load(chart).Descendants().Single(element => element.Name.LocalName == "polyline");
         Assert.Equal(5, line.Attribute("points")!.Value.Split(' ').Length);
-        Assert.Equal([chart], Directory.GetFileSystemEntries(_scratch));
+        Assert.Equal([chart], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     private Task<ToolResult> CompareAsync(params string[] arguments) =>
@@ -235,9 +237,9 @@ public sealed class BenchTests : IDisposable
 
     private async Task<ToolResult> BenchAsync(params string[] arguments) =>
         await Tool.RunAsync(
-            await DcpBinary.PathAsync(),
+            await DcpBinary.GetPathAsync(),
             ["bench", .. arguments],
             RunTimeout,
-            environment: new Dictionary<string, string> { ["TMPDIR"] = _scratch }
+            environment: new Dictionary<string, string> { ["TMPDIR"] = _tempDirectory }
         );
 }

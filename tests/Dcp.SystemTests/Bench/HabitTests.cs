@@ -10,10 +10,10 @@ namespace Dcp.SystemTests.Bench;
 public sealed class HabitTests(PostgresFixture postgres)
 {
     private const int Clients = 4;
-    private const int Units = 100;
+    private const int UnitsPerClient = 100;
 
     /// <summary>
-    /// Each client prepares its statements or makes its settings once, and a server prepares a probe.
+    /// Allows for one-time work: each client's statements or settings, and a server's state probe.
     /// </summary>
     private const int SetupAllowance = 8 * Clients;
 
@@ -37,7 +37,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         // BEGIN, SET and COMMIT in front of each query. The SET itself needs a server once for each of 50 tenants.
         ["own-name"] = (1, 4),
         ["schema-per-tenant"] = (4, 13),
-        // One SET in front of each statement, and behind the function a probe for its setting.
+        // One SET in front of each statement, and after the function a probe that reads its setting.
         ["tenant-setting"] = (4, 8),
         ["tenant-function"] = (2, 5),
     };
@@ -56,15 +56,19 @@ public sealed class HabitTests(PostgresFixture postgres)
             await using var client = await pooler.ConnectAsync(database, user);
             await client.ExecuteAsync(sql);
             relay.ReadAndResetCounts();
-            for (var i = 0; i < Units; i++)
+            for (var i = 0; i < UnitsPerClient; i++)
                 await client.ExecuteAsync(sql);
-            Assert.InRange(relay.ReadAndResetCounts().RoundTrips, Units, (2 * Units) + SetupAllowance);
+            Assert.InRange(
+                relay.ReadAndResetCounts().RoundTrips,
+                UnitsPerClient,
+                (2 * UnitsPerClient) + SetupAllowance
+            );
         }
     }
 
     [Theory]
     [MemberData(nameof(Habits))]
-    public async Task A_habit_costs_no_more_round_trips_and_statements_than_it_did(string name)
+    public async Task A_habit_stays_within_its_round_trip_and_statement_budget(string name)
     {
         var habit = Habit.Find(name)!;
         var database = await postgres.CreateDatabaseAsync();
@@ -72,7 +76,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         {
             await admin.ExecuteAsync(
                 "create table pgbench_accounts(aid int primary key, abalance int); create table pgbench_branches(bid int);"
-                    + habit.Schema
+                    + habit.SetupSql
             );
         }
 
@@ -101,10 +105,10 @@ public sealed class HabitTests(PostgresFixture postgres)
         await RunAsync(1);
         relay.ReadAndResetCounts();
 
-        await RunAsync(Units);
+        await RunAsync(UnitsPerClient);
 
         var (roundTrips, statements) = relay.ReadAndResetCounts();
-        const int totalUnits = Clients * Units;
+        const int totalUnits = Clients * UnitsPerClient;
         Assert.InRange(roundTrips, totalUnits, (s_maxCosts[name].RoundTrips * totalUnits) + SetupAllowance);
         Assert.InRange(statements, totalUnits, (s_maxCosts[name].Statements * totalUnits) + (4 * SetupAllowance));
     }

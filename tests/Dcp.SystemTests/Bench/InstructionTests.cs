@@ -12,23 +12,23 @@ namespace Dcp.SystemTests.Bench;
 [Trait("Category", "Instructions")]
 public sealed partial class InstructionTests : IDisposable
 {
-    private const int ShortRun = 2_000;
-    private const int LongRun = 12_000;
+    private const int ShortRunTransactions = 2_000;
+    private const int LongRunTransactions = 12_000;
 
     private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-test-instructions-").FullName;
 
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
 
-    // Two native builds of the same source differ by up to 400.
+    // Two native builds of the same source differ by up to 400 instructions per transaction.
     [Theory]
     [InlineData("simple", 1, 6_950)]
     [InlineData("simple", 16, 6_250)]
     [InlineData("simple", 64, 6_900)]
     [InlineData("extended", 16, 9_750)]
     [InlineData("prepared", 16, 9_000)]
-    public async Task A_transaction_takes_no_more_instructions_than_it_did(string mode, int clients, int max)
+    public async Task A_transaction_stays_within_its_instruction_budget(string mode, int clients, int max)
     {
-        var dcp = await DcpBinary.PathAsync();
+        var dcp = await DcpBinary.GetPathAsync();
         Assert.SkipWhen(
             File.Exists(Path.Combine(Path.GetDirectoryName(dcp)!, "dcp.dll")),
             "dcp is not compiled ahead of time here, and compiling it is most of what would be counted"
@@ -37,10 +37,10 @@ public sealed partial class InstructionTests : IDisposable
         // Copied without its symbol file, which valgrind cannot read.
         var isolatedBinary = Path.Combine(_scratch, "dcp");
         File.Copy(dcp, isolatedBinary);
-        var few = await CountAsync(isolatedBinary, mode, clients, ShortRun);
-        var many = await CountAsync(isolatedBinary, mode, clients, LongRun);
+        var shortRunCount = await CountAsync(isolatedBinary, mode, clients, ShortRunTransactions);
+        var longRunCount = await CountAsync(isolatedBinary, mode, clients, LongRunTransactions);
 
-        var perTransaction = (many - few) / (double)(LongRun - ShortRun);
+        var perTransaction = (longRunCount - shortRunCount) / (double)(LongRunTransactions - ShortRunTransactions);
         TestContext.Current.SendDiagnosticMessage(
             string.Create(
                 CultureInfo.InvariantCulture,

@@ -37,9 +37,9 @@ internal sealed class DriverPooler : IAsyncDisposable
             postgres.Server,
             [("default_pool_size", 2), ("auth_type", "scram-sha-256"), ("ignore_startup_parameters", ""), .. settings]
         );
-        DriverPooler clients = new(await DcpProcess.StartAsync(config), database);
-        clients._backgroundClient = clients.RunBackgroundClientAsync();
-        return clients;
+        DriverPooler driverPooler = new(await DcpProcess.StartAsync(config), database);
+        driverPooler._backgroundClient = driverPooler.RunBackgroundClientAsync();
+        return driverPooler;
     }
 
     public async ValueTask DisposeAsync()

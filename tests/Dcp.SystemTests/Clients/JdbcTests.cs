@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Clients;
 /// </summary>
 public sealed class JdbcTests(PostgresFixture postgres)
 {
-    private const string Driver = "/usr/share/java/postgresql.jar";
+    private const string DriverJarPath = "/usr/share/java/postgresql.jar";
 
     private const string Program = """
         import java.sql.*;
@@ -87,7 +87,7 @@ public sealed class JdbcTests(PostgresFixture postgres)
                 "-Xshare:auto",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
-                Driver,
+                DriverJarPath,
                 file,
                 $"jdbc:postgresql://127.0.0.1:{pooler.Port}/{pooler.Database}",
                 Users.Scram,

@@ -3,8 +3,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Clients;
 
 /// <summary>
-/// Node's <c>pg</c>, with its defaults. <c>./test</c> gets it from npm where there is one; where neither Debian's
-/// package nor NODE_PATH has it, the test is skipped.
+/// Node's <c>pg</c>, with its defaults. <c>./test</c> installs it if npm is available. The test is skipped if neither
+/// Debian's package nor NODE_PATH provides it.
 /// </summary>
 public sealed class NodeTests(PostgresFixture postgres)
 {

@@ -4,9 +4,8 @@ using Dcp.Workload.Database;
 namespace Dcp.SystemTests.Clients;
 
 /// <summary>
-/// The clients that come with PostgreSQL: psql, pgbench in all its protocols, pg_dump and pg_restore. pgbench has a
-/// thread for each client: it waits for PREPARE without looking after the thread's other clients, whose transactions
-/// may hold the servers that it waits for.
+/// The clients that come with PostgreSQL: psql, pgbench in all its protocols, pg_dump and pg_restore. pgbench gets one
+/// thread per client, because PREPARE blocks a thread's other clients, whose transactions may hold all servers.
 /// </summary>
 public sealed class PostgresClientTests(PostgresFixture postgres)
 {
@@ -19,7 +18,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         await using var pooler = await DriverPooler.StartAsync(postgres);
         await BenchAsync(pooler, ["-i", "-s", "1", "-q"]);
         var result = await BenchAsync(pooler, ["-M", protocol, "-c", "8", "-j", "8", "-t", "25", "--no-vacuum"]);
-        Assert.Equal(200, Tool.PgbenchTransactions(result));
+        Assert.Equal(200, Tool.ParsePgbenchTransactionCount(result));
         Assert.Contains("number of failed transactions: 0 ", result.Output, StringComparison.Ordinal);
     }
 
@@ -42,7 +41,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
                 pooler,
                 ["-n", "-M", protocol, "-f", script, "-c", "8", "-j", "8", "-t", "25"]
             );
-            Assert.Equal(200, Tool.PgbenchTransactions(result));
+            Assert.Equal(200, Tool.ParsePgbenchTransactionCount(result));
         }
         finally
         {
@@ -54,7 +53,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     public async Task A_dump_is_taken_and_restored_through_the_pooler()
     {
         await using var pooler = await DriverPooler.StartAsync(postgres);
-        var other = await postgres.CreateDatabaseAsync();
+        var targetDatabase = await postgres.CreateDatabaseAsync();
         const string sql =
             "create table t(a int primary key, b text); insert into t select g, repeat('x', g) from generate_series(1, 500) g; create view v as select * from t; create index on t(b);";
         (await Tool.PsqlAsync(pooler.Uri, sql)).EnsureSuccess();
@@ -62,14 +61,14 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         try
         {
             (await RunAsync("pg_dump", ["-Fc", "-f", file, pooler.Uri])).EnsureSuccess();
-            var target = pooler.Uri.Replace($"/{pooler.Database}", $"/{other}", StringComparison.Ordinal);
+            var target = pooler.Uri.Replace($"/{pooler.Database}", $"/{targetDatabase}", StringComparison.Ordinal);
             (
                 await RunAsync(
                     "pg_restore",
                     ["--no-owner", "--no-privileges", "--no-comments", "--schema=public", "-d", target, file]
                 )
             ).EnsureSuccess();
-            await using var direct = await postgres.ConnectAsync(other, Users.Admin);
+            await using var direct = await postgres.ConnectAsync(targetDatabase, Users.Admin);
             Assert.Equal("125250", await direct.ScalarAsync("select sum(length(b)) from public.v"));
         }
         finally

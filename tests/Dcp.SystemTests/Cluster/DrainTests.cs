@@ -34,7 +34,7 @@ public sealed class DrainTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_transaction_that_outlives_the_limit_is_cut()
+    public async Task A_transaction_that_outlasts_the_drain_timeout_is_disconnected()
     {
         await using var pooler = await StartAsync();
         await using var busy = await ConnectAsync(pooler, "app", DrainedAddress);
@@ -54,13 +54,13 @@ public sealed class DrainTests(PostgresFixture postgres)
         await busy.ExecuteAsync("begin");
         var drain = pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 60000\"");
         await pooler.WaitForLogAsync("DRAIN");
-        var late = ConnectAsync(pooler, "app", DrainedAddress);
+        var lateConnect = ConnectAsync(pooler, "app", DrainedAddress);
         Assert.Equal("1", await busy.ScalarAsync("select 1"));
-        Assert.False(late.IsCompleted);
+        Assert.False(lateConnect.IsCompleted);
 
         (await pooler.ConsoleAsync($"ACCEPT \"{DrainedAddress}\"")).EnsureSuccess();
 
-        await using var connection = await late;
+        await using var connection = await lateConnect;
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
         await busy.ExecuteAsync("commit");
         Assert.Contains("ACCEPT canceled the drain", (await drain).Error, StringComparison.Ordinal);

@@ -40,8 +40,8 @@ public sealed class JoinAndLeaveTests : IDisposable
 
         // A host outside the cluster cannot know its key, so its bundle is rejected before anything is stopped.
         var corosync = (await lab.ExecAsync("ha1", "pidof", "corosync")).Output;
-        var (foreign, _) = await InitAsync(lab, "10.77.0.100/24", "fence = none", host: "client");
-        var rejected = await lab.RunDcpAsync("ha1", "cluster", "join", foreign);
+        var (foreignApply, _) = await InitAsync(lab, "10.77.0.100/24", "fence = none", host: "client");
+        var rejected = await lab.RunDcpAsync("ha1", "cluster", "join", foreignApply);
         Assert.Equal(1, rejected.ExitCode);
         Assert.Contains("different key than the cluster", rejected.Error, StringComparison.Ordinal);
         Assert.Equal(corosync, (await lab.ExecAsync("ha1", "pidof", "corosync")).Output);
@@ -56,7 +56,7 @@ public sealed class JoinAndLeaveTests : IDisposable
         var bundle = await CreateBundleAsync(
             lab,
             "10.77.0.100/24 eth0",
-            "vip = 10.77.0.101/24 eth0\nvip = 10.77.0.102/24 eth0\ndrain = 15s\n" + Fencing
+            "vip = 10.77.0.101/24 eth0\nvip = 10.77.0.102/24 eth0\ndrain = 15s\n" + FenceConfig
         );
 
         var applied = await lab.RunDcpAsync("ha1", "cluster", "apply", bundle);
@@ -74,7 +74,7 @@ public sealed class JoinAndLeaveTests : IDisposable
     }
 
     [Fact]
-    public async Task Maintenance_holds_everything_and_services_are_systemds_where_it_runs()
+    public async Task Maintenance_and_move_work_and_join_and_leave_use_systemd_if_present()
     {
         await using var lab = await LabScope.UpAsync();
         var bundle = $"/run/dcp-lab/{lab.Name}/cluster.tar";
@@ -91,9 +91,9 @@ public sealed class JoinAndLeaveTests : IDisposable
             (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == other,
             (await lab.RunAsync("status")).Output
         );
-        var nowhere = await lab.RunDcpAsync(holder, "cluster", "move", "vip1", "ha9");
-        Assert.Equal(1, nowhere.ExitCode);
-        Assert.Contains("unknown node 'ha9'; available: ha1, ha2", nowhere.Error, StringComparison.Ordinal);
+        var unknownNodeMove = await lab.RunDcpAsync(holder, "cluster", "move", "vip1", "ha9");
+        Assert.Equal(1, unknownNodeMove.ExitCode);
+        Assert.Contains("unknown node 'ha9'; available: ha1, ha2", unknownNodeMove.Error, StringComparison.Ordinal);
 
         // The lab's hosts have no systemd, so a script logs and executes the calls of systemctl.
         var script = Path.Combine(_directory, "systemctl");
@@ -143,16 +143,16 @@ public sealed class JoinAndLeaveTests : IDisposable
     public async Task A_failed_or_rejected_join_leaves_nothing_behind()
     {
         await using var lab = await LabScope.UpAsync();
-        var good = $"/run/dcp-lab/{lab.Name}/cluster.tar";
-        var damaged = Path.Combine(_directory, "damaged.tar");
-        var content = await File.ReadAllBytesAsync(good, TestContext.Current.CancellationToken);
+        var validBundle = $"/run/dcp-lab/{lab.Name}/cluster.tar";
+        var damagedBundle = Path.Combine(_directory, "damaged.tar");
+        var content = await File.ReadAllBytesAsync(validBundle, TestContext.Current.CancellationToken);
         content.AsSpan()[content.AsSpan().IndexOf("token: "u8) + 7]++;
-        await File.WriteAllBytesAsync(damaged, content, TestContext.Current.CancellationToken);
-        var rejected = await lab.RunDcpAsync("ha2", "cluster", "join", damaged);
+        await File.WriteAllBytesAsync(damagedBundle, content, TestContext.Current.CancellationToken);
+        var rejected = await lab.RunDcpAsync("ha2", "cluster", "join", damagedBundle);
         Assert.Equal(1, rejected.ExitCode);
         Assert.Contains("is damaged", rejected.Error, StringComparison.Ordinal);
 
-        // Corosync that does not start: no file, and no daemon, is left of the attempt.
+        // If Corosync does not start, the join leaves no file and no daemon behind.
         (await lab.RunDcpAsync("ha2", "cluster", "leave")).EnsureSuccess();
         (
             await lab.ExecAsync(
@@ -162,7 +162,7 @@ public sealed class JoinAndLeaveTests : IDisposable
                 "printf '#!/bin/sh\nexit 1\n' >/run/corosync && chmod 755 /run/corosync && mount --bind /run/corosync /usr/sbin/corosync"
             )
         ).EnsureSuccess();
-        var failed = await lab.RunDcpAsync("ha2", "cluster", "join", good);
+        var failed = await lab.RunDcpAsync("ha2", "cluster", "join", validBundle);
         Assert.Equal(3, failed.ExitCode);
         Assert.Equal(
             "",
@@ -176,14 +176,14 @@ public sealed class JoinAndLeaveTests : IDisposable
             ).Output
         );
         (await lab.ExecAsync("ha2", "umount", "/usr/sbin/corosync")).EnsureSuccess();
-        (await lab.RunDcpAsync("ha2", "cluster", "join", good)).EnsureSuccess();
+        (await lab.RunDcpAsync("ha2", "cluster", "join", validBundle)).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
 
-        // A host that is missing is named at init, and a bundle's host that this one is not at join.
+        // init names an unreachable node, and join rejects a host that is not in the bundle.
         var (_, init) = await InitAsync(lab, "10.77.0.100/24 eth0", "node ha3 = 10.77.0.9\nfence = none");
         Assert.Contains("ha3 (10.77.0.9) does not respond to ping", init.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("ha2 (", init.Error, StringComparison.Ordinal);
-        var nonMember = await lab.RunDcpAsync("client", "cluster", "join", good);
+        var nonMember = await lab.RunDcpAsync("client", "cluster", "join", validBundle);
         Assert.Equal(1, nonMember.ExitCode);
         Assert.Contains(
             "this host has none of the cluster's addresses: ha1 10.77.0.1; ha2 10.77.0.2",
@@ -191,27 +191,27 @@ public sealed class JoinAndLeaveTests : IDisposable
             StringComparison.Ordinal
         );
 
-        var foreign = await lab.RunDcpAsync(
+        var foreignApply = await lab.RunDcpAsync(
             "ha1",
             "cluster",
             "apply",
             await CreateBundleAsync(lab, "10.77.0.100/24 eth0", "name = other\nfence = none")
         );
-        Assert.Equal(1, foreign.ExitCode);
-        Assert.Contains("the bundle is for 'other'", foreign.Error, StringComparison.Ordinal);
+        Assert.Equal(1, foreignApply.ExitCode);
+        Assert.Contains("the bundle is for 'other'", foreignApply.Error, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    private const string Fencing = """
+    private const string FenceConfig = """
         fence ha1 = fence_dcp_lab ip=10.77.0.254 ipport=6230 plug=ha1
         fence ha2 = fence_dcp_lab ip=10.77.0.254 ipport=6230 plug=ha2
         """;
 
-    private async Task AssertJoinRejectedAsync(LabScope lab, int code, string vip, string message)
+    private async Task AssertJoinRejectedAsync(LabScope lab, int exitCode, string vip, string message)
     {
         var result = await lab.RunDcpAsync("ha1", "cluster", "join", await CreateBundleAsync(lab, vip, "fence = none"));
-        Assert.Equal(code, result.ExitCode);
+        Assert.Equal(exitCode, result.ExitCode);
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
     }
 
@@ -241,7 +241,7 @@ public sealed class JoinAndLeaveTests : IDisposable
             name = {lab.Name}
             node ha1 = 10.77.0.1
             node ha2 = 10.77.0.2
-            token = {LabScope.LongTokenTimeout}ms
+            token = {LabScope.CorosyncTokenTimeoutMs}ms
             vip = {vip}
             {extraLines}
             """

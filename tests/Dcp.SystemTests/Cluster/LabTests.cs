@@ -5,13 +5,13 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Cluster;
 
 /// <summary>
-/// A real cluster on this machine, each fault once. Where there is no root or no namespace the reason is said.
+/// Runs each fault once on a real cluster on this machine. Skipped, with the reason, without root or namespaces.
 /// </summary>
 [Trait("Category", "Tools")]
 public sealed class LabTests
 {
     [Fact]
-    public async Task Each_fault_loses_nothing_and_nothing_is_left_afterwards()
+    public async Task No_fault_loses_rows_and_the_lab_leaves_nothing_behind()
     {
         await using var lab = await LabScope.UpAsync();
         var secondUp = await lab.RunAsync("up");
@@ -36,24 +36,24 @@ public sealed class LabTests
             Assert.True(round.GetProperty("committed").GetInt32() > 0);
         });
 
-        // A busy host is no dead one.
+        // A busy host must not be treated as dead.
         var soak = await lab.RunAsync("soak", "--minutes", "0.2");
         Assert.True(soak.ExitCode == 0, $"{soak.Output}\n{soak.Error}");
         Assert.Contains("fenced: none", soak.Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Addresses_spread_over_three_hosts_and_only_a_dead_hosts_one_moves()
+    public async Task VIPs_spread_over_three_hosts_and_move_only_from_a_dead_host()
     {
         await using var lab = await LabScope.UpAsync("--nodes", "3", "--vips", "2", "--ipv6");
         var before = await lab.GetVipHoldersAsync();
         Assert.Equal(["vip1", "vip2", "vip3"], before.Keys.Order());
         Assert.Equal(3, before.Values.Distinct().Count());
 
-        // The configuration is good by Pacemaker's own schema and judgement.
+        // Pacemaker's own validation accepts the configuration.
         (await lab.ExecAsync(before["vip1"], "crm_verify", "--live-check", "-V")).EnsureSuccess();
 
-        // The third is of IPv6.
+        // The third VIP is an IPv6 address.
         await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
         (await lab.RunAsync("kill", before["vip3"])).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
@@ -65,7 +65,7 @@ public sealed class LabTests
         await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
 
         // One host of three has no majority: it cannot know whether the others are alive, so it stops its resources.
-        // The other two die at once: after one alone, the rest would fence it and so bring it back.
+        // The other two die at once: if only one died, the survivors would fence it, which restarts it.
         string[] others = [before["vip2"], before["vip3"]];
         foreach (var killed in await Task.WhenAll(others.Select(host => lab.RunAsync("kill", host))))
             killed.EnsureSuccess();
@@ -80,23 +80,23 @@ public sealed class LabTests
         await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
     }
 
-    /// <summary>From the shell and the browser of the machine that the lab is on.</summary>
+    /// <summary>Checks that SQL and HTTP are reachable from the machine that hosts the lab.</summary>
     private static async Task AssertReachableFromOutsideAsync(LabScope lab)
     {
         using var status = JsonDocument.Parse((await lab.RunAsync("status", "--json")).EnsureSuccess().Output);
-        var connect = status.RootElement.GetProperty("connect").GetString()!;
-        Assert.Equal("42", (await Tool.PsqlAsync(connect, "select 42")).EnsureSuccess().Output.Trim());
+        var conninfo = status.RootElement.GetProperty("connect").GetString()!;
+        Assert.Equal("42", (await Tool.PsqlAsync(conninfo, "select 42")).EnsureSuccess().Output.Trim());
         using HttpClient browser = new();
-        var page = status.RootElement.GetProperty("page").GetString()!;
-        Assert.Equal("ready\n", await browser.GetStringAsync($"{page}ready", TestContext.Current.CancellationToken));
+        var pageUrl = status.RootElement.GetProperty("page").GetString()!;
+        Assert.Equal("ready\n", await browser.GetStringAsync($"{pageUrl}ready", TestContext.Current.CancellationToken));
     }
 
     [Theory]
     [Trait("Category", "Slow")]
     [InlineData("echo no >&2; exit 1", "host-killed", "was not fenced: the fence agent fails")]
     [InlineData("exit 0", "link-cut", "the fence agent falsely reported success")]
-    public async Task A_drill_names_a_fence_agent_that_does_not_do_its_work(
-        string response,
+    public async Task A_drill_reports_a_fence_agent_that_does_not_fence(
+        string fenceScript,
         string fault,
         string verdict
     )
@@ -110,7 +110,7 @@ public sealed class LabTests
             $"""
             #!/bin/sh
             input=$(cat)
-            case $input in *action=off* | *action=reboot*) {response} ;; esac
+            case $input in *action=off* | *action=reboot*) {fenceScript} ;; esac
             printf '%s\n' "$input" | exec /usr/sbin/fence_dcp_lab.true "$@"
             """,
             TestContext.Current.CancellationToken
@@ -158,7 +158,7 @@ public sealed class LabTests
     public async Task Down_cleans_up_after_an_up_that_was_killed()
     {
         await using var lab = await LabScope.CreateAsync();
-        ProcessStartInfo info = new(await DcpBinary.PathAsync(), ["lab", "up", "--name", lab.Name])
+        ProcessStartInfo info = new(await DcpBinary.GetPathAsync(), ["lab", "up", "--name", lab.Name])
         {
             RedirectStandardError = true,
         };

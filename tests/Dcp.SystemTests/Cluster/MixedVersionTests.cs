@@ -14,17 +14,35 @@ public sealed class MixedVersionTests(PostgresFixture postgres)
     [Fact]
     public async Task Two_versions_share_cancel_requests_commands_and_limits()
     {
-        var released = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
-        Assert.True(File.Exists(released), "DCP_TEST_RELEASED must name the last release; ./test --slow builds it");
+        var releasedBinary = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
+        Assert.True(
+            File.Exists(releasedBinary),
+            "DCP_TEST_RELEASED must name the last release; ./test --slow builds it"
+        );
         await ClusterHosts.SkipIfImpossibleAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(2);
-        await using var old = await ClusterPooler.StartAsync(hosts, 1, CreateConfig(database), hosts.Section, released);
-        await using var current = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), hosts.Section);
+        await using var oldNode = await ClusterPooler.StartAsync(
+            hosts,
+            1,
+            CreateConfig(database),
+            hosts.ClusterSection,
+            releasedBinary
+        );
+        await using var currentNode = await ClusterPooler.StartAsync(
+            hosts,
+            2,
+            CreateConfig(database),
+            hosts.ClusterSection
+        );
         await using var direct = await postgres.ConnectAsync();
-        foreach (var (local, remote) in ((ClusterPooler, ClusterPooler)[])[(old, current), (current, old)])
+        foreach (
+            var (local, remote) in ((ClusterPooler, ClusterPooler)[])[(oldNode, currentNode), (currentNode, oldNode)]
+        )
         {
-            await local.WaitForAsync("SHOW NODES", nodes => nodes.Contains("|member|", StringComparison.Ordinal));
+            await local.WaitForConsoleAsync("SHOW NODES", nodes =>
+                nodes.Contains("|member|", StringComparison.Ordinal)
+            );
             using (var client = await CancelKeyClient.LogInAsync(local.EndPoint, database, StartupCode.Protocol30))
             {
                 await client.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
@@ -38,20 +56,20 @@ public sealed class MixedVersionTests(PostgresFixture postgres)
             Assert.Equal("ha1|RESUME\nha2|RESUME\n", (await remote.ConsoleAsync($"RESUME {database} CLUSTER")).Output);
         }
 
-        // 3 are guaranteed to each, and the other 6 go where they are needed.
-        await using var gate = await postgres.ConnectAsync(database, Users.Admin);
-        foreach (var node in (ClusterPooler[])[old, current])
+        // Each node is guaranteed 3 connections, and the other 6 go where they are needed.
+        await using var lockHolder = await postgres.ConnectAsync(database, Users.Admin);
+        foreach (var node in (ClusterPooler[])[oldNode, currentNode])
         {
             // The queries wait for this lock, however long the other node takes to give up its part.
-            await gate.ExecuteAsync("select pg_advisory_lock(1)");
+            await lockHolder.ExecuteAsync("select pg_advisory_lock(1)");
             var connections = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => node.ConnectAsync(database)));
             var queries = Array.ConvertAll(connections, connection =>
                 connection.ScalarAsync("select pg_advisory_xact_lock_shared(1)")
             );
-            await node.WaitForAsync("SHOW BUDGET", budget =>
+            await node.WaitForConsoleAsync("SHOW BUDGET", budget =>
                 budget.Contains("|12|3|6|9|9|12|shared", StringComparison.Ordinal)
             );
-            await gate.ExecuteAsync("select pg_advisory_unlock(1)");
+            await lockHolder.ExecuteAsync("select pg_advisory_unlock(1)");
             await Task.WhenAll(queries);
             foreach (var connection in connections)
                 await connection.DisposeAsync();

@@ -3,16 +3,16 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Cluster;
 
 /// <summary>
-/// The resource agents before the resource agents' own judge, <c>ocf-tester</c>: every action, and the metadata against
+/// Checks the resource agents with the standard tool, <c>ocf-tester</c>: every action, and the metadata against
 /// the DTD.
 /// </summary>
 public sealed class OcfTesterTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-ocf-").FullName;
 
-    private const string Tester = "/usr/sbin/ocf-tester";
+    private const string TesterPath = "/usr/sbin/ocf-tester";
 
-    // A network of its own for each: an address to put on, and no other dcp to meet.
+    // Each test gets a network namespace, with an interface for the VIP and no other dcp.
     private const string NetworkNamespaceScript = """
         mount -t sysfs sysfs /sys && ip link set lo up && ip link add d0 type bridge && ip addr add 10.9.9.1/24 dev d0 && ip link set d0 up && exec "$@"
         """;
@@ -23,11 +23,14 @@ public sealed class OcfTesterTests : IDisposable
     public async Task An_agent_passes_every_check(string agent, params string[] parameters)
     {
         await using var lab = await LabScope.CreateAsync();
-        if (!File.Exists(Tester))
+        if (!File.Exists(TesterPath))
             Assert.Skip("ocf-tester (Debian: resource-agents) is not installed");
         var script = Path.Combine(_directory, agent);
-        await File.WriteAllTextAsync(script, $"#!/bin/sh\nexec '{await DcpBinary.PathAsync()}' ocf {agent} \"$@\"\n");
-        const UnixFileMode Executable =
+        await File.WriteAllTextAsync(
+            script,
+            $"#!/bin/sh\nexec '{await DcpBinary.GetPathAsync()}' ocf {agent} \"$@\"\n"
+        );
+        const UnixFileMode ExecutableMode =
             UnixFileMode.UserRead
             | UnixFileMode.UserWrite
             | UnixFileMode.UserExecute
@@ -35,8 +38,8 @@ public sealed class OcfTesterTests : IDisposable
             | UnixFileMode.GroupExecute
             | UnixFileMode.OtherRead
             | UnixFileMode.OtherExecute;
-        File.SetUnixFileMode(_directory, Executable);
-        File.SetUnixFileMode(script, Executable);
+        File.SetUnixFileMode(_directory, ExecutableMode);
+        File.SetUnixFileMode(script, ExecutableMode);
         var config = Path.Combine(_directory, "dcp.ini");
         await File.WriteAllTextAsync(
             config,
@@ -65,7 +68,7 @@ public sealed class OcfTesterTests : IDisposable
                 "-c",
                 NetworkNamespaceScript,
                 "sh",
-                Tester,
+                TesterPath,
                 "-n",
                 $"dcp-test-{agent}",
                 .. options,

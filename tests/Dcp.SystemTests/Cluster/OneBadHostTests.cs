@@ -11,8 +11,10 @@ public sealed class OneBadHostTests
 {
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(4);
 
-    /// <summary>Each breaks a host so that a dcp that starts there notices, and mends it.</summary>
-    private static readonly (string Name, string Break, string Mend)[] Faults =
+    /// <summary>
+    /// Pairs of scripts: one breaks a host in a way that affects dcp's next start, and one repairs it.
+    /// </summary>
+    private static readonly (string Name, string Break, string Repair)[] Faults =
     [
         ("no file", "mv /etc/dcp/dcp.ini /etc/dcp/away", "mv /etc/dcp/away /etc/dcp/dcp.ini"),
         (
@@ -47,24 +49,24 @@ public sealed class OneBadHostTests
     public async Task With_any_fault_on_one_host_the_other_serves_and_recovery_is_automatic()
     {
         await using var lab = await LabScope.UpAsync();
-        var good = (await lab.GetVipHoldersAsync())["vip1"];
-        var bad = good == "ha1" ? "ha2" : "ha1";
+        var goodHost = (await lab.GetVipHoldersAsync())["vip1"];
+        var badHost = goodHost == "ha1" ? "ha2" : "ha1";
         foreach (var (name, breakScript, repairScript) in Faults)
         {
-            var pooler = await GetPoolerPidAsync(lab, good);
-            await ShellAsync(lab, bad, breakScript);
-            await KillPoolerAsync(lab, bad);
+            var poolerPid = await GetPoolerPidAsync(lab, goodHost);
+            await ShellAsync(lab, badHost, breakScript);
+            await KillPoolerAsync(lab, badHost);
 
             // Long enough for Pacemaker to notice it and to decide; whatever it decides, clients are served.
             for (var i = 0; i < 10; i++)
             {
                 await Delay.ElapseAsync(500);
-                Assert.True(await TryQueryAsync(lab) is null, $"{name}: {await TryQueryAsync(lab)}");
+                Assert.True(await GetQueryErrorAsync(lab) is null, $"{name}: {await GetQueryErrorAsync(lab)}");
             }
 
-            Assert.True(pooler == await GetPoolerPidAsync(lab, good), $"{name}: dcp was ended on the good host");
-            Assert.Equal(good, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
-            await ShellAsync(lab, bad, repairScript);
+            Assert.True(poolerPid == await GetPoolerPidAsync(lab, goodHost), $"{name}: dcp was ended on the good host");
+            Assert.Equal(goodHost, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
+            await ShellAsync(lab, badHost, repairScript);
             await lab.WaitUntilHealthyAsync();
         }
 
@@ -75,56 +77,57 @@ public sealed class OneBadHostTests
     public async Task An_address_moves_to_a_host_that_serves_clients()
     {
         await using var lab = await LabScope.UpAsync();
-        var good = (await lab.GetVipHoldersAsync())["vip1"];
-        var bad = good == "ha1" ? "ha2" : "ha1";
+        var goodHost = (await lab.GetVipHoldersAsync())["vip1"];
+        var badHost = goodHost == "ha1" ? "ha2" : "ha1";
 
         // Another port on one host: the address goes there only while no other host has a running dcp.
-        await ShellAsync(lab, bad, "sed -i 's/^listen_port = 6432/listen_port = 6433/' /etc/dcp/dcp.ini");
-        await KillPoolerAsync(lab, bad);
+        await ShellAsync(lab, badHost, "sed -i 's/^listen_port = 6432/listen_port = 6433/' /etc/dcp/dcp.ini");
+        await KillPoolerAsync(lab, badHost);
         await WaitUntilAsync(
-            async () => await HasAttributeAsync(lab, bad, "dcp-port", "6433"),
+            async () => await HasAttributeAsync(lab, badHost, "dcp-port", "6433"),
             "no word of the other port"
         );
-        await KillPoolerAsync(lab, good);
+        await KillPoolerAsync(lab, goodHost);
         await WaitUntilAsync(
             async () =>
-                (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == good && await TryQueryAsync(lab) is null,
+                (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == goodHost
+                && await GetQueryErrorAsync(lab) is null,
             "the address is not where its port is"
         );
-        await ShellAsync(lab, bad, "sed -i 's/^listen_port = 6433/listen_port = 6432/' /etc/dcp/dcp.ini");
-        await KillPoolerAsync(lab, bad);
+        await ShellAsync(lab, badHost, "sed -i 's/^listen_port = 6433/listen_port = 6432/' /etc/dcp/dcp.ini");
+        await KillPoolerAsync(lab, badHost);
         await lab.WaitUntilHealthyAsync();
 
         // One host without the database: the address leaves it. Both without: it stays, and queries wait.
-        (await lab.RunAsync("cut", good, "db")).EnsureSuccess();
+        (await lab.RunAsync("cut", goodHost, "db")).EnsureSuccess();
         await WaitUntilAsync(
-            async () => (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == bad,
+            async () => (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == badHost,
             "the address stays without a database"
         );
-        (await lab.RunAsync("cut", bad, "db")).EnsureSuccess();
+        (await lab.RunAsync("cut", badHost, "db")).EnsureSuccess();
         await WaitUntilAsync(
-            async () => await HasAttributeAsync(lab, bad, "dcp-database", "0"),
+            async () => await HasAttributeAsync(lab, badHost, "dcp-database", "0"),
             "nobody misses the database"
         );
-        var waiting = TryQueryAsync(lab);
+        var pendingQuery = GetQueryErrorAsync(lab);
         for (var i = 0; i < 5; i++)
         {
             await Delay.ElapseAsync(1000);
-            Assert.Equal(bad, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
+            Assert.Equal(badHost, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
         }
 
-        Assert.False(waiting.IsCompleted);
-        (await lab.RunAsync("heal", good)).EnsureSuccess();
-        (await lab.RunAsync("heal", bad)).EnsureSuccess();
-        await waiting;
+        Assert.False(pendingQuery.IsCompleted);
+        (await lab.RunAsync("heal", goodHost)).EnsureSuccess();
+        (await lab.RunAsync("heal", badHost)).EnsureSuccess();
+        await pendingQuery;
         await lab.WaitUntilHealthyAsync();
-        Assert.Null(await TryQueryAsync(lab));
+        Assert.Null(await GetQueryErrorAsync(lab));
     }
 
     private static async Task ShellAsync(LabScope lab, string host, string script) =>
-        (await lab.ExecAsync(host, "env", $"DCP={await DcpBinary.PathAsync()}", "sh", "-c", script)).EnsureSuccess();
+        (await lab.ExecAsync(host, "env", $"DCP={await DcpBinary.GetPathAsync()}", "sh", "-c", script)).EnsureSuccess();
 
-    /// <summary>The supervisor and its child, as after a crash of both.</summary>
+    /// <summary>Kills the supervisor and its child, as if both had crashed.</summary>
     private static Task KillPoolerAsync(LabScope lab, string host) =>
         ShellAsync(lab, host, "kill -9 -$(pgrep -o -f ' supervise /etc/dcp/dcp.ini')");
 
@@ -137,8 +140,8 @@ public sealed class OneBadHostTests
             StringComparison.Ordinal
         );
 
-    /// <summary>Null when a query through the address is answered.</summary>
-    private static async Task<string?> TryQueryAsync(LabScope lab)
+    /// <summary>Runs a query through the VIP. Returns null on success, otherwise the output.</summary>
+    private static async Task<string?> GetQueryErrorAsync(LabScope lab)
     {
         var response = await lab.RunDcpAsync("client", "lab", "sql", "app", "app", "10.77.0.100", "6432", "select 42");
         return response.Output.Trim() == "42" ? null : response.Output + response.Error;

@@ -6,12 +6,12 @@ using Npgsql;
 namespace Dcp.SystemTests.Cluster;
 
 /// <summary>
-/// Functions that connect nodes, with real corosyncs: membership, cancel requests, commands for all nodes, and shared
-/// limits.
+/// Features that span nodes, tested with real Corosync daemons: membership, cancel requests, commands for all nodes,
+/// and shared limits.
 /// </summary>
 public sealed class ProcessGroupTests(PostgresFixture postgres)
 {
-    private const int Total = 12;
+    private const int ClusterLimit = 12;
 
     [Fact]
     public async Task Nodes_find_each_other_and_run_commands_for_the_whole_cluster()
@@ -21,11 +21,11 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         await using var hosts = await ClusterHosts.StartAsync(2);
         await using var one = await StartAsync(hosts, 1, database);
         await using var two = await StartAsync(hosts, 2, database);
-        await one.WaitForAsync("SHOW NODES", nodes =>
+        await one.WaitForConsoleAsync("SHOW NODES", nodes =>
             nodes.Contains("ha1|1|self", StringComparison.Ordinal)
             && nodes.Contains("ha2|2|member", StringComparison.Ordinal)
         );
-        await two.WaitForAsync("SHOW NODES", nodes =>
+        await two.WaitForConsoleAsync("SHOW NODES", nodes =>
             nodes.Contains("ha2|2|self", StringComparison.Ordinal)
             && nodes.Contains("ha1|1|member", StringComparison.Ordinal)
         );
@@ -35,7 +35,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         {
             using var client = await CancelKeyClient.LogInAsync(one.EndPoint, database, protocol);
             await client.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
-            await one.WaitForAsync("SHOW POOLS", pools =>
+            await one.WaitForConsoleAsync("SHOW POOLS", pools =>
                 pools.Contains($"{database}|{Users.Trust}|1|0|0|0|1|", StringComparison.Ordinal)
             );
             await direct.WaitUntilSleepingAsync(database);
@@ -59,7 +59,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         Assert.Equal("ha1|RELOAD\nha2|RELOAD\n", (await two.ConsoleAsync("RELOAD CLUSTER;")).Output);
 
         await two.KillAsync();
-        await one.WaitForAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
+        await one.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
         var partialReload = await one.ConsoleAsync("RELOAD CLUSTER");
         Assert.Contains(
             "RELOAD failed on 1 of 2 nodes: ha2: not reachable",
@@ -75,7 +75,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
         var entry =
-            $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={Total} pool_size=50 scope=cluster";
+            $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={ClusterLimit} pool_size=50 scope=cluster";
         List<ClusterPooler> nodes = [];
         await using var monitor = await ConnectionMonitor.StartAsync(postgres, database);
         try
@@ -83,37 +83,37 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             for (var node = 1; node <= 3; node++)
                 nodes.Add(await StartAsync(hosts, node, database, entry));
 
-            // 2 of 12 are guaranteed to each; the other nodes need none.
-            await using BackgroundLoad first = new(nodes[0], database, Total);
+            // Each node is guaranteed 2 of the 12 connections. Only the first node has load.
+            await using BackgroundLoad first = new(nodes[0], database, ClusterLimit);
             await nodes[0]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha1|12|2|6|8|8|12|shared", StringComparison.Ordinal)
                 );
 
             // The limit is divided fairly if another node needs as much.
-            await using BackgroundLoad second = new(nodes[1], database, Total);
+            await using BackgroundLoad second = new(nodes[1], database, ClusterLimit);
             await nodes[1]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha2|12|2|3|5|5|12|shared", StringComparison.Ordinal)
                 );
             await nodes[0]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha1|12|2|3|5|5|12|shared", StringComparison.Ordinal)
                 );
 
             // A node that is cut off has its guaranteed part. The others do not get it, because it may be in use.
             await hosts.SetLinkAsync(1, up: false);
             await nodes[0]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha1|12|2|0|2|2|12|no quorum", StringComparison.Ordinal)
                 );
             await nodes[1]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha1|12|2|3|5||", StringComparison.Ordinal)
                 );
             await hosts.SetLinkAsync(1, up: true);
             await nodes[0]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha1|12|2|3|5|5|12|shared", StringComparison.Ordinal)
                 );
 
@@ -121,26 +121,28 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             await nodes[0].KillAsync();
             await first.DisposeAsync();
             await nodes[1]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains("|ha1|12|2|3|5|||in doubt", StringComparison.Ordinal)
                 );
             nodes[0] = await StartAsync(hosts, 1, database, entry);
             await nodes[1]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha2|12|2|6|8|8|12|shared", StringComparison.Ordinal)
                 );
 
             // A node without its corosync continues with its guaranteed part, and rejoins by itself.
             await hosts.StopCorosyncAsync(2);
             await nodes[1]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|(this node)|12|2|0|2|2|12|alone", StringComparison.Ordinal)
                 );
             await nodes[1]
-                .WaitForAsync("SHOW NODES", rows => rows.Contains("corosync is not running", StringComparison.Ordinal));
+                .WaitForConsoleAsync("SHOW NODES", rows =>
+                    rows.Contains("corosync is not running", StringComparison.Ordinal)
+                );
             await hosts.StartCorosyncAsync(2);
             await nodes[1]
-                .WaitForAsync("SHOW BUDGET", budget =>
+                .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains($"database {database}|ha2|12|2|6|8|8|12|shared", StringComparison.Ordinal)
                 );
         }
@@ -150,7 +152,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
                 await node.DisposeAsync();
         }
 
-        Assert.InRange(await monitor.GetPeakAsync(), 8, Total);
+        Assert.InRange(await monitor.GetPeakAsync(), 8, ClusterLimit);
     }
 
     [Fact]
@@ -161,19 +163,20 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         PoolerConfig config = new();
         foreach (var database in databases)
             config.Databases[database] = $"host={postgres.Server.SocketDirectory} port={postgres.Port} pool_size=50";
-        config.Settings["max_host_connections"] = $"{Total}";
+        config.Settings["max_host_connections"] = $"{ClusterLimit}";
         config.Settings["limit_scope"] = "cluster";
         await using var hosts = await ClusterHosts.StartAsync(2);
         await using var monitor = await ConnectionMonitor.StartAsync(postgres, databases);
-        await using var one = await ClusterPooler.StartAsync(hosts, 1, config, hosts.Section);
-        await using var two = await ClusterPooler.StartAsync(hosts, 2, config, hosts.Section);
-        await using BackgroundLoad first = new(one, databases[0], Total);
-        await using BackgroundLoad second = new(two, databases[1], Total);
+        await using var one = await ClusterPooler.StartAsync(hosts, 1, config, hosts.ClusterSection);
+        await using var two = await ClusterPooler.StartAsync(hosts, 2, config, hosts.ClusterSection);
+        await using BackgroundLoad first = new(one, databases[0], ClusterLimit);
+        await using BackgroundLoad second = new(two, databases[1], ClusterLimit);
 
-        // The node whose load begins first has a larger share for a moment, and later shrinks only to the new one.
+        // The node whose load begins first has a larger share for a moment, and later closes only the connections above
+        // its new share.
         foreach (var (node, name) in ((ClusterPooler, string)[])[(one, "ha1"), (two, "ha2")])
         {
-            await node.WaitForAsync("SHOW BUDGET", budget =>
+            await node.WaitForConsoleAsync("SHOW BUDGET", budget =>
                 budget.Contains($"|{name}|12|3|3|6|", StringComparison.Ordinal)
             );
             (await node.ConsoleAsync("RECONNECT")).EnsureSuccess();
@@ -181,43 +184,49 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
 
         // 3 of 12 are guaranteed to each node, and the rest is divided fairly. Each node keeps one for its other
         // database.
-        await one.WaitForAsync("SHOW BUDGET", budget =>
+        await one.WaitForConsoleAsync("SHOW BUDGET", budget =>
             budget.Contains("|ha1|12|3|3|6|5|12|shared", StringComparison.Ordinal)
         );
-        await two.WaitForAsync("SHOW BUDGET", budget =>
+        await two.WaitForConsoleAsync("SHOW BUDGET", budget =>
             budget.Contains("|ha2|12|3|3|6|5|12|shared", StringComparison.Ordinal)
         );
 
-        Assert.InRange(await monitor.GetPeakAsync(), 8, Total);
+        Assert.InRange(await monitor.GetPeakAsync(), 8, ClusterLimit);
     }
 
     [Fact]
-    public async Task Nodes_come_and_go_by_a_reload()
+    public async Task A_reload_adds_and_removes_nodes()
     {
         await ClusterHosts.SkipIfImpossibleAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
         var entry =
-            $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={Total} pool_size=50 scope=cluster";
-        var three = hosts.Section;
-        var two = three.Replace($"\nnode ha3 = {ClusterHosts.Address(3)}", "", StringComparison.Ordinal);
-        await using var first = await StartAsync(hosts, 1, database, entry, two);
-        await using var second = await StartAsync(hosts, 2, database, entry, two);
-        await using BackgroundLoad load = new(first, database, Total);
+            $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={ClusterLimit} pool_size=50 scope=cluster";
+        var threeNodes = hosts.ClusterSection;
+        var twoNodes = threeNodes.Replace($"\nnode ha3 = {ClusterHosts.GetAddress(3)}", "", StringComparison.Ordinal);
+        await using var first = await StartAsync(hosts, 1, database, entry, twoNodes);
+        await using var second = await StartAsync(hosts, 2, database, entry, twoNodes);
+        await using BackgroundLoad load = new(first, database, ClusterLimit);
         await WaitForShareAsync(9);
 
-        await ReloadAsync(three, first, second);
+        await ReloadAsync(threeNodes, first, second);
         foreach (var node in (ClusterPooler[])[first, second])
-            await node.WaitForAsync("SHOW NODES", nodes => nodes.Contains("ha3|3|absent", StringComparison.Ordinal));
-        await using var third = await StartAsync(hosts, 3, database, entry, three);
+            await node.WaitForConsoleAsync("SHOW NODES", nodes =>
+                nodes.Contains("ha3|3|absent", StringComparison.Ordinal)
+            );
+        await using var third = await StartAsync(hosts, 3, database, entry, threeNodes);
         // Only a node that has met the second one can later say that it is off.
-        await third.WaitForAsync("SHOW BUDGET", budget => budget.Contains("|shared", StringComparison.Ordinal));
+        await third.WaitForConsoleAsync("SHOW BUDGET", budget => budget.Contains("|shared", StringComparison.Ordinal));
         await WaitForShareAsync(8);
 
-        // One that is gone keeps its number, and nothing is kept for it.
+        // A removed node keeps its number, but no connections are reserved for it.
         Signals.Send(second.Pid, Signals.Int);
-        await first.WaitForAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|off", StringComparison.Ordinal));
-        await ReloadAsync(three.Replace(ClusterHosts.Address(2), "none", StringComparison.Ordinal), first, third);
+        await first.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|off", StringComparison.Ordinal));
+        await ReloadAsync(
+            threeNodes.Replace(ClusterHosts.GetAddress(2), "none", StringComparison.Ordinal),
+            first,
+            third
+        );
         await WaitForShareAsync(9);
         foreach (var node in (ClusterPooler[])[first, third])
             Assert.DoesNotContain("ha2", (await node.ConsoleAsync("SHOW NODES")).Output, StringComparison.Ordinal);
@@ -231,7 +240,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         }
 
         Task WaitForShareAsync(int limit) =>
-            first.WaitForAsync("SHOW BUDGET", budget =>
+            first.WaitForConsoleAsync("SHOW BUDGET", budget =>
                 budget.Contains($"|{limit}|{limit}|12|shared", StringComparison.Ordinal)
             );
     }
@@ -247,16 +256,16 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             1,
             CreateConfig(
                 database,
-                $"host={postgres.Server.SocketDirectory} port={postgres.Port} pool_size={Total} scope=cluster"
+                $"host={postgres.Server.SocketDirectory} port={postgres.Port} pool_size={ClusterLimit} scope=cluster"
             ),
             section
         );
-        await using BackgroundLoad load = new(node, database, Total);
+        await using BackgroundLoad load = new(node, database, ClusterLimit);
 
-        await node.WaitForAsync("SHOW BUDGET", budget =>
+        await node.WaitForConsoleAsync("SHOW BUDGET", budget =>
             budget.Contains($"pool {database}/{Users.Trust}|(this node)|12|2|0|2|2|12|alone", StringComparison.Ordinal)
         );
-        await node.WaitForAsync("SHOW NODES", rows => rows.Contains("ha1|1|unknown|", StringComparison.Ordinal));
+        await node.WaitForConsoleAsync("SHOW NODES", rows => rows.Contains("ha1|1|unknown|", StringComparison.Ordinal));
         await node.WaitForLogAsync("this node continues alone");
     }
 
@@ -271,7 +280,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             hosts,
             node,
             CreateConfig(database, entry ?? $"host={postgres.Server.SocketDirectory} port={postgres.Port}"),
-            section ?? hosts.Section
+            section ?? hosts.ClusterSection
         );
 
     private static PoolerConfig CreateConfig(string database, string entry)
@@ -355,8 +364,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             {
                 // The last count begins after the end, so that it has all connections of that moment.
                 var isLast = _stop.IsCancellationRequested;
-                // A process that is ending is no connection any more for dcp, and still one for PostgreSQL: seen twice,
-                // it counts.
+                // PostgreSQL still lists an exiting backend that dcp has closed, so the lower of two counts is used.
                 max = Math.Max(max, Math.Min(await CountOnceAsync(), await CountOnceAsync()));
                 if (isLast)
                     return max;

@@ -118,7 +118,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>Logs in through an address, and returns the answer or the error.</summary>
     internal async Task<string> QueryAsync(string address, string user, string password)
     {
-        var result = await Database.TryAsync(
+        var result = await Database.TryRunAsync(
             $"PGPASSWORD={password} psql -h {address} -p 6432 -U {user} -Atc 'select 1' app"
         );
         return (result.Output + result.Error).Trim();
@@ -129,7 +129,9 @@ internal sealed class RunbookHosts : IAsyncDisposable
     {
         foreach (var (node, host) in _nodes)
         {
-            var log = await host.TryAsync("journalctl | grep -E 'error|warning|dcp-cluster|Fence|ERROR' | tail -n 40");
+            var log = await host.TryRunAsync(
+                "journalctl | grep -E 'error|warning|dcp-cluster|Fence|ERROR' | tail -n 40"
+            );
             TestContext.Current.TestOutputHelper?.WriteLine($"== Log of ha{node}\n{log.Output}");
         }
 
@@ -138,7 +140,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
     }
 
     private Task<ToolResult> WaitForStatusAsync(int node, Predicate<ToolResult> condition) =>
-        Eventually.MatchAsync(() => this[node].TryAsync("dcp cluster status"), condition, seconds: 180);
+        Eventually.MatchAsync(() => this[node].TryRunAsync("dcp cluster status"), condition, seconds: 180);
 
     private static string Read(string page) => File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", page));
 }

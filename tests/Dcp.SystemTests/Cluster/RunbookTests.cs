@@ -97,7 +97,7 @@ public sealed class RunbookTests
         await AssertUnprivilegedAsync(hosts[2]);
         await hosts[2].RunAsync($"logrotate --force /etc/logrotate.d/dcp && {Console} RELOAD");
         await Eventually.TrueAsync(async () =>
-            (await hosts[2].TryAsync("grep reloaded /var/log/dcp.log")).ExitCode == 0
+            (await hosts[2].TryRunAsync("grep reloaded /var/log/dcp.log")).ExitCode == 0
         );
         await hosts[2].RunAsync("dcp cluster push");
         var answers = (await hosts.Database.RunAsync("systemctl stop load; cat /run/answers")).Split('\n');
@@ -185,7 +185,7 @@ public sealed class RunbookTests
 
         // A file that only one node has keeps all nodes from loading the change.
         await hosts[1].RunAsync("echo '; local' >/etc/local.ini; echo '%include /etc/local.ini' >>/etc/dcp/dcp.ini");
-        var rejected = await hosts[1].TryAsync("dcp cluster push");
+        var rejected = await hosts[1].TryRunAsync("dcp cluster push");
         Assert.Contains("ha2: /etc/dcp/dcp.ini", rejected.Error, StringComparison.Ordinal);
         await hosts[2].RunAsync("! grep local.ini /etc/dcp/dcp.ini");
         await hosts.WaitForProblemAsync(2, "dcp on ha1 has not loaded the current /etc/dcp/dcp.ini");
@@ -197,7 +197,7 @@ public sealed class RunbookTests
         await WaitForMetricAsync(hosts[1], "dcp_cluster_problem_count{kind=\"config\"} 1");
         Assert.Contains(
             "has its own changes",
-            (await hosts[1].TryAsync("dcp cluster push")).Error,
+            (await hosts[1].TryRunAsync("dcp cluster push")).Error,
             StringComparison.Ordinal
         );
         await hosts[1].RunAsync("dcp cluster push --force");
@@ -220,7 +220,7 @@ public sealed class RunbookTests
             .RunAsync("sed -i 's/^max_client_conn.*/max_client_conn = 777/' /etc/dcp/dcp.ini && dcp cluster push");
         Assert.Contains(
             "would lose quorum",
-            (await hosts[2].TryAsync("dcp cluster leave")).Error,
+            (await hosts[2].TryRunAsync("dcp cluster leave")).Error,
             StringComparison.Ordinal
         );
         await hosts[3].RunAsync("systemctl start pacemaker");

@@ -3,27 +3,27 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Cluster;
 
-/// <summary>dcp under its supervisor: a crash is no outage, and an end is an end.</summary>
+/// <summary>dcp under its supervisor: it is restarted after a crash, but not after a shutdown.</summary>
 public sealed class SupervisorTests(PostgresFixture postgres)
 {
     [Fact]
     public async Task A_crashed_dcp_is_started_again_and_new_clients_wait_for_it()
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));
-        await using var lost = await pooler.ConnectAsync();
+        await using var lostConnection = await pooler.ConnectAsync();
         for (var i = 0; i < 3; i++)
         {
-            var before = FindChild(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
-            Signals.Send(before, Signals.Kill);
-            await Processes.WaitForEndAsync(before);
+            var oldPid = FindChildPid(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
+            Signals.Send(oldPid, Signals.Kill);
+            await Processes.WaitForEndAsync(oldPid);
 
             // No client is refused, even directly after the start.
             await using var connection = await pooler.ConnectAsync();
             Assert.Equal("1", await connection.ScalarAsync("select 1"));
-            Assert.NotEqual(before, FindChild(pooler.Pid));
+            Assert.NotEqual(oldPid, FindChildPid(pooler.Pid));
         }
 
-        await Assert.ThrowsAnyAsync<NpgsqlException>(() => lost.ScalarAsync("select 1"));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => lostConnection.ScalarAsync("select 1"));
         Assert.Equal(0, await pooler.StopAsync(Signals.Int));
     }
 
@@ -32,12 +32,12 @@ public sealed class SupervisorTests(PostgresFixture postgres)
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync();
-        var child = FindChild(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
+        var childPid = FindChildPid(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
 
-        Signals.Send(child, Signals.Stop);
+        Signals.Send(childPid, Signals.Stop);
 
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
-        Assert.Equal(child, FindChild(pooler.Pid));
+        Assert.Equal(childPid, FindChildPid(pooler.Pid));
     }
 
     [Fact]
@@ -45,16 +45,16 @@ public sealed class SupervisorTests(PostgresFixture postgres)
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync();
-        var child = FindChild(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
+        var childPid = FindChildPid(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
 
         pooler.Signal(Signals.Kill);
         await pooler.WaitForExitAsync();
 
-        await Processes.WaitForEndAsync(child);
+        await Processes.WaitForEndAsync(childPid);
     }
 
     [Fact]
-    public async Task A_shutdown_by_the_console_ends_both()
+    public async Task A_console_shutdown_ends_dcp_and_its_supervisor()
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));
         await pooler.ConsoleAsync("SHUTDOWN WAIT_FOR_SERVERS");
@@ -62,5 +62,5 @@ public sealed class SupervisorTests(PostgresFixture postgres)
         Assert.Equal(0, await pooler.WaitForExitAsync());
     }
 
-    private static int? FindChild(int pid) => Processes.GetChildren(pid) is [var child, ..] ? child : null;
+    private static int? FindChildPid(int pid) => Processes.GetChildren(pid) is [var childPid, ..] ? childPid : null;
 }

@@ -5,12 +5,12 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// <c>bench/cockroachdb-check</c>, for people with a real cluster: here with the fake, which is not CockroachDB.
+/// <c>bench/cockroachdb-check</c>, which is meant for a real cluster, run against the fake.
 /// </summary>
 [Trait("Category", "Tools")]
 public sealed class CheckScriptTests(PostgresFixture postgres)
 {
-    private static readonly string s_script = Path.Combine(DcpBinary.Root, "bench", "cockroachdb-check");
+    private static readonly string s_scriptPath = Path.Combine(DcpBinary.Root, "bench", "cockroachdb-check");
 
     [Theory]
     [InlineData("v22.2.19")]
@@ -23,7 +23,7 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
 
         var check = CheckAsync(cluster, database, "--drain", "15");
-        await Eventually.TrueAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.Selects > 200);
+        await Eventually.TrueAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.SelectCount > 200);
         await cluster.Nodes[0].StopAsync();
         cluster.Nodes[0].Start();
         var output = await check;
@@ -70,7 +70,7 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
         params string[] arguments
     ) =>
         await Tool.RunAsync(
-            s_script,
+            s_scriptPath,
             arguments,
             environment: new Dictionary<string, string>
             {
@@ -79,7 +79,7 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
                 ["HTTP_PORT"] = httpPort.ToString(CultureInfo.InvariantCulture),
                 ["PGUSER"] = Users.Trust,
                 ["PGDATABASE"] = database,
-                ["DCP"] = await DcpBinary.PathAsync(),
+                ["DCP"] = await DcpBinary.GetPathAsync(),
             }
         );
 }

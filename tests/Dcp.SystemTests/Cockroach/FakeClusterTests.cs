@@ -12,7 +12,7 @@ namespace Dcp.SystemTests.Cockroach;
 /// </summary>
 public sealed class FakeClusterTests(PostgresFixture postgres)
 {
-    private static readonly HttpClient s_http = new();
+    private static readonly HttpClient s_httpClient = new();
 
     public static TheoryData<string> Versions { get; } = [.. FakeVersion.All];
 
@@ -100,11 +100,11 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Cancel_keys_hold_the_nodes_id_and_any_node_passes_them_on()
+    public async Task Cancel_keys_contain_the_node_id_and_any_node_forwards_a_cancel()
     {
         using FakeCluster cluster = new(postgres.Port);
         await using var connection = await ConnectAsync(cluster, 2);
-        var key = Assert.Single(cluster.Nodes[1].Sessions).Key;
+        var key = Assert.Single(cluster.Nodes[1].Sessions).CancelKey;
         Assert.Equal(2, FakeCancelKey.GetNodeId(key));
         Assert.Equal(5000, FakeCancelKey.GetNodeId(FakeCancelKey.Create(5000)));
 
@@ -118,11 +118,11 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         await CancelUntilDoneAsync(cluster, key, sleep);
 
         Assert.Equal("57014", (await Assert.ThrowsAsync<PostgresException>(() => sleep)).SqlState);
-        Assert.True(cluster.ForwardedCancels > 0);
+        Assert.True(cluster.ForwardedCancelCount > 0);
     }
 
     [Fact]
-    public async Task A_drain_has_its_phases()
+    public async Task A_drain_goes_through_the_documented_phases()
     {
         FakeClusterOptions options = new()
         {
@@ -135,21 +135,21 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         await using var idle = await ConnectAsync(cluster, 1);
         await using var busy = await ConnectAsync(cluster, 1);
         await busy.ExecuteAsync("begin");
-        Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, node, "/health?ready=1"));
+        Assert.Equal(HttpStatusCode.OK, await GetHttpStatusAsync(cluster, node, "/health?ready=1"));
 
         node.IsPartitioned = true;
-        Assert.Contains("node is not healthy", await ReadinessAsync(cluster, node), StringComparison.Ordinal);
+        Assert.Contains("node is not healthy", await GetReadinessAsync(cluster, node), StringComparison.Ordinal);
         node.IsPartitioned = false;
 
-        var stopping = node.StopAsync();
-        Assert.Contains("node is shutting down", await ReadinessAsync(cluster, node), StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(cluster, node, "/health?ready=1"));
-        Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, node, "/health"));
-        await WaitAsync(node, FakeNodePhase.Rejecting);
+        var stopTask = node.StopAsync();
+        Assert.Contains("node is shutting down", await GetReadinessAsync(cluster, node), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await GetHttpStatusAsync(cluster, node, "/health?ready=1"));
+        Assert.Equal(HttpStatusCode.OK, await GetHttpStatusAsync(cluster, node, "/health"));
+        await WaitForPhaseAsync(node, FakeNodePhase.Rejecting);
         var rejected = await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync(cluster, 1));
         Assert.Equal("57P01", rejected.SqlState);
-        await WaitAsync(node, FakeNodePhase.Closing);
-        await Eventually.TrueAsync(() => node.Connections <= 1);
+        await WaitForPhaseAsync(node, FakeNodePhase.Closing);
+        await Eventually.TrueAsync(() => node.ConnectionCount <= 1);
         Assert.Equal(
             "57P01",
             (await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"))).SqlState
@@ -157,9 +157,9 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
 
         Assert.Equal("1", await busy.ScalarAsync("select 1"));
         await busy.ExecuteAsync("commit");
-        await stopping;
+        await stopTask;
         Assert.Equal(FakeNodePhase.Down, node.Phase);
-        await Assert.ThrowsAnyAsync<HttpRequestException>(() => StatusAsync(cluster, node, "/health"));
+        await Assert.ThrowsAnyAsync<HttpRequestException>(() => GetHttpStatusAsync(cluster, node, "/health"));
         node.Start();
         await (await ConnectAsync(cluster, 1)).DisposeAsync();
     }
@@ -171,10 +171,10 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
     {
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
         var node = cluster.Nodes[2];
-        node.Metrics.SlotsExhausted = TimeSpan.FromSeconds(2);
+        node.Metrics.SlotsExhaustedTime = TimeSpan.FromSeconds(2);
         await using var connection = await ConnectAsync(cluster, 3);
         await connection.ExecuteAsync("select 1");
-        var page = await s_http.GetStringAsync(
+        var page = await s_httpClient.GetStringAsync(
             new Uri($"http://{node.Address}:{cluster.HttpPort}/_status/vars"),
             TestContext.Current.CancellationToken
         );
@@ -189,16 +189,16 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Statements_fail_with_40001_at_a_rate_and_leave_the_transaction_where_an_error_does()
+    public async Task An_injected_40001_error_aborts_the_transaction()
     {
         using FakeCluster cluster = new(postgres.Port);
         await using var connection = await ConnectAsync(cluster, 1);
         await connection.ExecuteAsync("begin");
-        cluster.RetryRate = 1;
+        cluster.RetryErrorRate = 1;
         var error = await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"));
         Assert.Equal("40001", error.SqlState);
         Assert.StartsWith("restart transaction", error.MessageText, StringComparison.Ordinal);
-        cluster.RetryRate = 0;
+        cluster.RetryErrorRate = 0;
         Assert.Equal(
             "25P02",
             (await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"))).SqlState
@@ -227,20 +227,20 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         );
         Assert.Equal("08004", (await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync(null))).SqlState);
 
-        async Task<string?> GetDatabaseAsync(string? written)
+        async Task<string?> GetDatabaseAsync(string? startupOptions)
         {
-            await using var connection = await ConnectAsync(cluster, 1, written);
+            await using var connection = await ConnectAsync(cluster, 1, startupOptions);
             return await connection.ScalarAsync("select current_database()");
         }
     }
 
-    private static async Task<NpgsqlConnection> ConnectAsync(FakeCluster cluster, int node, string? options = null)
+    private static async Task<NpgsqlConnection> ConnectAsync(FakeCluster cluster, int nodeId, string? options = null)
     {
         NpgsqlConnectionStringBuilder connectionString = new(
             Connections.GetConnectionString(cluster.Port, "app", Users.Trust)
         )
         {
-            Host = cluster.Nodes[node - 1].Address.ToString(),
+            Host = cluster.Nodes[nodeId - 1].Address.ToString(),
             Options = options,
         };
         var source = new NpgsqlSlimDataSourceBuilder(connectionString.ConnectionString)
@@ -249,30 +249,30 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         return await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
     }
 
-    private static async Task<HttpStatusCode> StatusAsync(FakeCluster cluster, FakeNode node, string path)
+    private static async Task<HttpStatusCode> GetHttpStatusAsync(FakeCluster cluster, FakeNode node, string path)
     {
-        using var response = await s_http.GetAsync(
+        using var response = await s_httpClient.GetAsync(
             new Uri($"http://{node.Address}:{cluster.HttpPort}{path}"),
             TestContext.Current.CancellationToken
         );
         return response.StatusCode;
     }
 
-    private static async Task<string> ReadinessAsync(FakeCluster cluster, FakeNode node)
+    private static async Task<string> GetReadinessAsync(FakeCluster cluster, FakeNode node)
     {
-        using var response = await s_http.GetAsync(
+        using var response = await s_httpClient.GetAsync(
             new Uri($"http://{node.Address}:{cluster.HttpPort}/health?ready=1"),
             TestContext.Current.CancellationToken
         );
         return await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
     }
 
-    private static Task WaitAsync(FakeNode node, FakeNodePhase phase) =>
+    private static Task WaitForPhaseAsync(FakeNode node, FakeNodePhase phase) =>
         Eventually.TrueAsync(() => node.Phase >= phase);
 
     /// <summary>
-    /// To the first node, for a connection of another: a cancel may come before its query does, so it is sent until it
-    /// has worked.
+    /// Cancels another node's query through the first node. Repeats until the query ends, because a cancel may arrive
+    /// before the query.
     /// </summary>
     private static Task CancelUntilDoneAsync(FakeCluster cluster, ulong key, Task query) =>
         Eventually.TrueAsync(async () =>

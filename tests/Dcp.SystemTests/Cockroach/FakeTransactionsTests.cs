@@ -31,18 +31,18 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
         // Npgsql sends a batch in the extended protocol.
         await using var connection = await ConnectAsync(cluster, "app");
         foreach (var sql in requests.Split('|'))
-            await GetErrorAsync(connection, sql);
+            await GetSqlStateAsync(connection, sql);
 
         Assert.Equal(zone, connection.PostgresParameters["TimeZone"]);
         Assert.Equal(zone, await connection.ScalarAsync("show timezone"));
-        string[] simple = [.. requests.Split('|'), "show timezone"];
-        Assert.EndsWith($"{zone}\n", await PsqlAsync(cluster, "app", simple), StringComparison.Ordinal);
+        string[] simpleQueries = [.. requests.Split('|'), "show timezone"];
+        Assert.EndsWith($"{zone}\n", await PsqlAsync(cluster, "app", simpleQueries), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(OldVersion, "0")]
     [InlineData(NewVersion, "1")]
-    public async Task A_schema_change_commits_the_block_from_25_1(string version, string rows)
+    public async Task A_schema_change_commits_the_block_since_version_25_1(string version, string rows)
     {
         using var cluster = CreateCluster(version);
         var database = await postgres.CreateDatabaseAsync();
@@ -76,10 +76,10 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
     [Fact]
     public async Task SET_LOCAL_does_nothing_outside_a_block()
     {
-        const string Local = "set local statement_timeout = '7s'; show statement_timeout";
+        const string SetLocalSql = "set local statement_timeout = '7s'; show statement_timeout";
         using var cluster = CreateCluster(NewVersion);
-        Assert.Equal("SET\n0\n", await PsqlAsync(cluster, "app", Local));
-        Assert.Equal("BEGIN\nSET\n7s\n", await PsqlAsync(cluster, "app", $"begin; {Local}"));
+        Assert.Equal("SET\n0\n", await PsqlAsync(cluster, "app", SetLocalSql));
+        Assert.Equal("BEGIN\nSET\n7s\n", await PsqlAsync(cluster, "app", $"begin; {SetLocalSql}"));
     }
 
     [Fact]
@@ -88,8 +88,8 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
         using var cluster = CreateCluster(NewVersion);
         await using var connection = await ConnectAsync(cluster, "app");
         await connection.ExecuteAsync("set tracing = on");
-        Assert.Equal("55P02", await GetErrorAsync(connection, "reset tracing"));
-        Assert.Equal("55P02", await GetErrorAsync(connection, "select set_config('tracing', 'off', false)"));
+        Assert.Equal("55P02", await GetSqlStateAsync(connection, "reset tracing"));
+        Assert.Equal("55P02", await GetSqlStateAsync(connection, "select set_config('tracing', 'off', false)"));
         await connection.ExecuteAsync("reset all");
         await connection.ExecuteAsync("discard all");
         Assert.Equal("on", await connection.ScalarAsync("show tracing"));
@@ -110,7 +110,7 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
     }
 
     private FakeCluster CreateCluster(string version) =>
-        new(postgres.Port, new FakeClusterOptions { Nodes = 1, Version = version });
+        new(postgres.Port, new FakeClusterOptions { NodeCount = 1, Version = version });
 
     private static async Task<NpgsqlConnection> ConnectAsync(FakeCluster cluster, string database)
     {
@@ -130,7 +130,7 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
         return (await Tool.RunAsync("psql", ["-XAt", conninfo, .. queries.Select(sql => $"--command={sql}")])).Output;
     }
 
-    private static async Task<string?> GetErrorAsync(NpgsqlConnection connection, string sql)
+    private static async Task<string?> GetSqlStateAsync(NpgsqlConnection connection, string sql)
     {
         try
         {

@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// Reads and writes through one entry, where reads may see the past, with the fake for CockroachDB (which is not
-/// CockroachDB). Its data is never old: its setting tells which requests would read the past.
+/// Follower reads and writes through one entry, against the fake for CockroachDB. The fake never returns old data, so
+/// the tests read the session setting to recognize a follower read.
 /// </summary>
 public sealed class FollowerReadsTests(PostgresFixture postgres)
 {
@@ -18,10 +18,10 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         using FakeCluster cluster = new(
             postgres.Port,
-            new FakeClusterOptions { Nodes = 2, FollowerAge = TimeSpan.FromSeconds(2.5) }
+            new FakeClusterOptions { NodeCount = 2, FollowerReadAge = TimeSpan.FromSeconds(2.5) }
         );
         PoolerConfig config = new();
-        config.Databases[database] = $"{cluster.Entry} reads=statement follower_reads=1 read_functions=add_one";
+        config.Databases[database] = $"{cluster.EntryOptions} reads=statement follower_reads=1 read_functions=add_one";
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var client = await pooler.ConnectAsync(database);
         Assert.Equal("on", await client.ScalarAsync(IsFollowerReadSql));
@@ -32,7 +32,7 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
         Assert.Equal("off", await client.ScalarAsync(IsFollowerReadSql));
         await WaitForFollowerReadAsync(client);
 
-        // A function that writes, although it is declared to read, is refused there and runs normally.
+        // A function that writes, although it is declared to read, fails as a follower read and is retried normally.
         Assert.Equal("1", await client.ScalarAsync("select add_one()"));
         Assert.Equal("off", await client.ScalarAsync(IsFollowerReadSql));
         await WaitForFollowerReadAsync(client);

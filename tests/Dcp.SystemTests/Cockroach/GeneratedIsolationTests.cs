@@ -5,12 +5,12 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// The generated isolation cases with the ways and effects that CockroachDB has, against its fake. Each client has
-/// a twin that is connected to the fake directly. The next client must see a new session.
+/// The generated isolation cases with the leak vectors and state kinds that CockroachDB has, against its fake. Each
+/// client has a twin that is connected to the fake directly. The next client must see a new session.
 /// </summary>
 public sealed class GeneratedIsolationTests(PostgresFixture postgres)
 {
-    private const int Cases = 8;
+    private const int CasesPerVector = 8;
 
     private static readonly string[] s_vectors = (
         "statement set_config do_block do_block_with_function procedure sql_function plpgsql_function "
@@ -37,17 +37,17 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
     [InlineData("v26.3.0")]
     public async Task Session_state_follows_its_client_and_reaches_no_other(string version)
     {
-        var (pooled, direct) = await CreateShopsAsync();
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 1, Version = version });
+        var (pooled, direct) = await CreateShopDatabasesAsync();
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 1, Version = version });
         PoolerConfig config = new();
-        config.Databases["app"] = $"{cluster.Entry} dbname={pooled} pool_mode=transaction pool_size=1";
+        config.Databases["app"] = $"{cluster.EntryOptions} dbname={pooled} pool_mode=transaction pool_size=1";
         config.Settings["query_wait_timeout"] = "10";
-        config.Settings[PoolerConfig.AuditDelay] = "0";
+        config.Settings[PoolerConfig.AuditDelaySetting] = "0";
         await using var pooler = await DcpProcess.StartAsync(config);
         using var observer = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         using var console = await RawClient.LogInAsync(pooler.Port, "pgbouncer", Users.Admin);
         using var twin = await RawClient.LogInAsync(cluster.Address, direct, Users.Trust);
-        var fresh = await twin.QueryAsync(s_observeSql);
+        var freshState = await twin.QueryAsync(s_observeSql);
         List<string> differences = [];
         Random random = new(cluster.Version.ListsTriggers ? 1 : 2);
         var vectors = s_vectors.Where(name =>
@@ -55,7 +55,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         );
         foreach (var vector in vectors.Select(name => LeakVector.All.Single(vector => vector.Name == name)))
         {
-            for (var number = 0; number < Effort.Scale(Cases); number++)
+            for (var number = 0; number < Effort.Scale(CasesPerVector); number++)
             {
                 await using TwinClient actor = new(
                     await RawClient.LogInAsync(pooler.Port, "app", Users.Trust),
@@ -63,7 +63,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
                     _ => { }
                 );
                 if (
-                    await RunScenarioAsync(random, vector, actor, observer, console, fresh) is
+                    await RunScenarioAsync(random, vector, actor, observer, console, freshState) is
                     { Length: > 0 } difference
                 )
                     differences.Add($"{vector}/{number}: {string.Join(" / ", actor.Trace)}\n{difference}");
@@ -81,12 +81,12 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         TwinClient actor,
         RawClient observer,
         RawClient console,
-        List<string> fresh
+        List<string> freshState
     )
     {
-        StateKind[] possible = [.. StateKind.All.Where(kind => IsSupported(vector, kind))];
-        var kind = possible[random.Next(possible.Length)];
-        var sql = SqlSpelling.Randomize(random, vector.Sql(kind, StateKind.All.IndexOf(kind)));
+        StateKind[] supportedKinds = [.. StateKind.All.Where(kind => IsSupported(vector, kind))];
+        var kind = supportedKinds[random.Next(supportedKinds.Length)];
+        var sql = SqlSpelling.Randomize(random, vector.GetSql(kind, StateKind.All.IndexOf(kind)));
         foreach (var request in SendMode.CreateRandom(random, vector, kind, [sql], isPostgres: false))
         {
             if (await actor.SendToBothAsync(request) is { Length: > 0 } response)
@@ -104,23 +104,23 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         await actor.Pooled.TerminateAsync();
         var actual = (await concurrentObservation)
             .Concat(await observer.QueryAsync(s_observeSql))
-            .Except(fresh)
+            .Except(freshState)
             .ToArray();
         return actual.Length > 0 ? $"    another client sees: {string.Join(", ", actual)}" : actorDifference;
     }
 
     /// <summary>CockroachDB's functions can only change settings. It has no channels and no session locks.</summary>
     private static bool IsSupported(LeakVector vector, StateKind kind) =>
-        kind.Setting is { } name
+        kind.SettingName is { } name
             ? s_settings.Contains(name)
             : vector == LeakVector.Plain && kind.Sql.Split(' ') is ["declare" or "prepare", ..] or [_, "all"];
 
     /// <summary>Two equal databases.</summary>
-    private async Task<(string Pooled, string Direct)> CreateShopsAsync()
+    private async Task<(string Pooled, string Direct)> CreateShopDatabasesAsync()
     {
         var direct = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(direct, Users.Admin))
-            await admin.ExecuteAsync(ShopSchema.Schema);
+            await admin.ExecuteAsync(ShopSchema.Sql);
 
         await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
             await admin.ExecuteAsync($"create database {direct}_pooled template {direct}");

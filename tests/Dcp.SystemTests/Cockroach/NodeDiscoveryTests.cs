@@ -15,29 +15,29 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
     public async Task A_node_that_joins_is_used_and_one_that_has_left_is_not(string version)
     {
         var database = await postgres.CreateDatabaseAsync();
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 2, Version = version });
-        var entry = cluster.Entry;
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 2, Version = version });
+        var entry = cluster.EntryOptions;
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
         await using var pooler = await StartAsync(
             database,
             $"{entry} node_list=cluster node_list_inter=500ms check_user={Users.Trust}"
         );
         await using var load = await NodeLoad.StartAsync(pooler, 12, database);
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 5));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount >= 5));
 
-        var joined = cluster.AddNode();
+        var newNode = cluster.AddNode();
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
-        await pooler.WaitForLogAsync($"{database}/{joined.Address}:{cluster.Port} has joined the cluster's node list");
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 4));
+        await pooler.WaitForLogAsync($"{database}/{newNode.Address}:{cluster.Port} has joined the cluster's node list");
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount >= 4));
 
-        await joined.StopAsync();
+        await newNode.StopAsync();
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
-        await pooler.WaitForLogAsync($"{database}/{joined.Address}:{cluster.Port} has left the cluster's node list");
+        await pooler.WaitForLogAsync($"{database}/{newNode.Address}:{cluster.Port} has left the cluster's node list");
         await load.WaitForTransactionsAsync(200);
         await load.StopAsync();
         Assert.Empty(load.Errors);
         Assert.DoesNotContain(
-            joined.Address.ToString(),
+            newNode.Address.ToString(),
             (await pooler.ConsoleAsync("SHOW TARGETS")).Output,
             StringComparison.Ordinal
         );
@@ -47,10 +47,10 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
     public async Task A_cluster_without_a_node_list_is_used_as_configured()
     {
         var database = await postgres.CreateDatabaseAsync();
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 2 });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 2 });
         await using var pooler = await StartAsync(
             database,
-            $"{cluster.Entry} node_list=cluster node_list_inter=200ms check_user={Users.Trust}"
+            $"{cluster.EntryOptions} node_list=cluster node_list_inter=200ms check_user={Users.Trust}"
         );
         await pooler.WaitForLogAsync($"could not list the nodes of {database}, using the last known list");
         await using var load = await NodeLoad.StartAsync(pooler, 4, database);
@@ -67,17 +67,19 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
             InitialWait = TimeSpan.FromSeconds(2),
         };
         using FakeCluster cluster = new(postgres.Port, options);
-        await using var pooler = await StartAsync("app", $"{cluster.Entry} locality=region=us,zone=c");
+        await using var pooler = await StartAsync("app", $"{cluster.EntryOptions} locality=region=us,zone=c");
         await using var load = await NodeLoad.StartAsync(pooler, 12, "app");
         await Eventually.TrueAsync(() =>
-            cluster.Nodes[2].Connections == 12 && cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 0
+            cluster.Nodes[2].ConnectionCount == 12
+            && cluster.Nodes[0].ConnectionCount + cluster.Nodes[1].ConnectionCount == 0
         );
 
         await cluster.Nodes[2].StopAsync();
-        await Eventually.TrueAsync(() => cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 12);
+        await Eventually.TrueAsync(() => cluster.Nodes[0].ConnectionCount + cluster.Nodes[1].ConnectionCount == 12);
         cluster.Nodes[2].Start();
         await Eventually.TrueAsync(() =>
-            cluster.Nodes[2].Connections == 12 && cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 0
+            cluster.Nodes[2].ConnectionCount == 12
+            && cluster.Nodes[0].ConnectionCount + cluster.Nodes[1].ConnectionCount == 0
         );
         await load.StopAsync();
         Assert.Empty(load.Errors);

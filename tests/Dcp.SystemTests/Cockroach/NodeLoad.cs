@@ -5,8 +5,8 @@ using Npgsql;
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// Clients that run transactions through a pooler without a pause, each on one connection as long as that holds: half
-/// of them single statements, half blocks. Every error is noted with its SQLSTATE.
+/// Clients that run transactions through a pooler without a pause, reconnecting after an error. Half of them send
+/// single statements, and half transaction blocks. Every error is noted with its SQLSTATE.
 /// </summary>
 internal sealed class NodeLoad : IAsyncDisposable
 {
@@ -15,12 +15,12 @@ internal sealed class NodeLoad : IAsyncDisposable
     private long _completedCount;
 
     private NodeLoad(PoolerProcess pooler, int clients, string database) =>
-        _clients = [.. Enumerable.Range(0, clients).Select(number => RunAsync(pooler, number, database))];
+        _clients = [.. Enumerable.Range(0, clients).Select(clientNumber => RunAsync(pooler, clientNumber, database))];
 
-    /// <summary>Transactions that ended well.</summary>
+    /// <summary>The number of successful transactions.</summary>
     internal long CompletedCount => Volatile.Read(ref _completedCount);
 
-    /// <summary>SQLSTATE and text of each that did not.</summary>
+    /// <summary>The SQLSTATE and message of each failed transaction.</summary>
     internal ConcurrentQueue<(string State, string Text)> Errors { get; } = new();
 
     internal static async Task<NodeLoad> StartAsync(PoolerProcess pooler, int clients, string database = "app")
@@ -33,8 +33,12 @@ internal sealed class NodeLoad : IAsyncDisposable
     /// <summary>Waits until so many further transactions are done.</summary>
     internal Task WaitForTransactionsAsync(long transactions)
     {
-        var until = CompletedCount + transactions;
-        return Eventually.TrueAsync(() => CompletedCount >= until, () => $"{CompletedCount} of {until}", seconds: 300);
+        var targetCount = CompletedCount + transactions;
+        return Eventually.TrueAsync(
+            () => CompletedCount >= targetCount,
+            () => $"{CompletedCount} of {targetCount}",
+            seconds: 300
+        );
     }
 
     internal async Task StopAsync()
@@ -49,7 +53,7 @@ internal sealed class NodeLoad : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task RunAsync(PoolerProcess pooler, int number, string database)
+    private async Task RunAsync(PoolerProcess pooler, int clientNumber, string database)
     {
         NpgsqlConnection? connection = null;
         while (!_stop.IsCancellationRequested)
@@ -57,14 +61,14 @@ internal sealed class NodeLoad : IAsyncDisposable
             try
             {
                 connection ??= await pooler.ConnectAsync(database);
-                if (number % 2 == 0)
+                if (clientNumber % 2 == 0)
                 {
-                    await connection.ScalarAsync($"select {number}");
+                    await connection.ScalarAsync($"select {clientNumber}");
                 }
                 else
                 {
                     await connection.ExecuteAsync("begin");
-                    await connection.ScalarAsync($"select {number} from pg_sleep(0.005)");
+                    await connection.ScalarAsync($"select {clientNumber} from pg_sleep(0.005)");
                     await connection.ExecuteAsync("commit");
                 }
 

@@ -8,7 +8,7 @@ public sealed class RejectedProbeTests(PostgresFixture postgres)
 {
     private const string SchemaWarning = "could not read the system catalogs";
     private const string StateWarning = "rejected dcp's session state query";
-    private const string Tenant = "select coalesce(current_setting('app.tenant', true), '')";
+    private const string TenantSql = "select coalesce(current_setting('app.tenant', true), '')";
 
     [Theory]
     [InlineData("execute on function txid_current_snapshot(), age(xid)", 0, 0)]
@@ -18,7 +18,7 @@ public sealed class RejectedProbeTests(PostgresFixture postgres)
     public async Task Clients_stay_connected_and_isolated_and_the_rejection_is_logged_once(
         string privilege,
         int schemaWarnings,
-        int state
+        int stateWarnings
     )
     {
         var database = await postgres.CreateDatabaseAsync();
@@ -36,17 +36,17 @@ public sealed class RejectedProbeTests(PostgresFixture postgres)
             using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
             using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
             Assert.Equal(["acme"], await one.QueryAsync("select set_tenant('acme')"));
-            Assert.Equal([""], await two.QueryAsync(Tenant));
+            Assert.Equal([""], await two.QueryAsync(TenantSql));
             Assert.Empty(await one.QueryAsync("set app.tenant = 'blue'"));
             Assert.Empty(await one.QueryAsync("do $$ begin execute reverse('1 tceles'); end $$"));
-            Assert.Equal([""], await two.QueryAsync(Tenant));
-            Assert.Equal(["blue"], await one.QueryAsync(Tenant));
+            Assert.Equal([""], await two.QueryAsync(TenantSql));
+            Assert.Equal(["blue"], await one.QueryAsync(TenantSql));
             await one.TerminateAsync();
             await two.TerminateAsync();
         }
 
         Assert.Equal(0, await pooler.StopAsync(Signals.Int));
         Assert.Equal(schemaWarnings, pooler.Log.Split(SchemaWarning).Length - 1);
-        Assert.Equal(state, pooler.Log.Split(StateWarning).Length - 1);
+        Assert.Equal(stateWarnings, pooler.Log.Split(StateWarning).Length - 1);
     }
 }

@@ -6,8 +6,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// dcp in front of the fake for CockroachDB (which is not CockroachDB), under load, while its nodes go and come
-/// back.
+/// dcp in front of the fake for CockroachDB (which is not CockroachDB), under load, while its nodes restart.
 /// </summary>
 public sealed class RollingRestartTests(PostgresFixture postgres)
 {
@@ -43,10 +42,10 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
                     : null
             );
             await load.WaitForTransactionsAsync(200);
-            Assert.Equal(0, node.Connections);
+            Assert.Equal(0, node.ConnectionCount);
             node.Start();
             await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
-            await Eventually.TrueAsync(() => node.Connections >= 3);
+            await Eventually.TrueAsync(() => node.ConnectionCount >= 3);
         }
 
         await load.StopAsync();
@@ -57,7 +56,7 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
     [Theory]
     [InlineData("v24.3.9")]
     [InlineData("v26.3.0")]
-    public async Task Clients_that_keep_their_sessions_move_with_them(string version)
+    public async Task Session_mode_clients_migrate_with_their_sessions(string version)
     {
         using FakeCluster cluster = new(
             postgres.Port,
@@ -101,26 +100,26 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, s_options);
         await using var pooler = await StartAsync(cluster);
         await using var load = await NodeLoad.StartAsync(pooler, 24);
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
-        var held = cluster.Nodes[1].Connections;
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount >= 3));
+        var connectionCount = cluster.Nodes[1].ConnectionCount;
         cluster.Nodes[1].Kill();
         await pooler.WaitForLogAsync($"server app/{cluster.Nodes[1].Address} is DOWN");
         await load.WaitForTransactionsAsync(200);
-        Assert.InRange(load.Errors.Count, 0, held);
+        Assert.InRange(load.Errors.Count, 0, connectionCount);
         Assert.All(load.Errors, error =>
             Assert.Matches(@"^08006 .*\(rolled back\)|^08007 ", $"{error.State} {error.Text}")
         );
 
         cluster.Nodes[1].Start();
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount >= 3));
         await load.StopAsync();
-        Assert.InRange(load.Errors.Count, 0, held);
+        Assert.InRange(load.Errors.Count, 0, connectionCount);
     }
 
-    private static async Task<PoolerProcess> StartAsync(FakeCluster cluster, string words = "")
+    private static async Task<PoolerProcess> StartAsync(FakeCluster cluster, string entryOptions = "")
     {
         PoolerConfig config = new();
-        config.Databases["app"] = $"{cluster.Entry} inter=300ms {words}";
+        config.Databases["app"] = $"{cluster.EntryOptions} inter=300ms {entryOptions}";
         config.Settings["default_pool_size"] = "12";
         config.Settings["min_pool_size"] = "12";
         return await DcpProcess.StartAsync(config);

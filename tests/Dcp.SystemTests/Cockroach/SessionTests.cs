@@ -12,7 +12,7 @@ public sealed class SessionTests(PostgresFixture postgres)
     public static TheoryData<string> Versions { get; } = [.. FakeVersion.All];
 
     [Fact]
-    public async Task A_cancel_for_a_node_that_takes_no_connections_goes_by_another()
+    public async Task A_cancel_for_a_draining_node_is_sent_through_another_node()
     {
         FakeClusterOptions options = new()
         {
@@ -25,7 +25,7 @@ public sealed class SessionTests(PostgresFixture postgres)
         await using var connection = await pooler.ConnectAsync();
         await connection.ExecuteAsync("begin");
         await using NpgsqlCommand sleep = new("select pg_sleep(60) as goes_by_another", connection);
-        var sleeping = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        var sleepTask = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         var node = await FindActiveNodeAsync(cluster);
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync("app", "goes_by_another");
@@ -33,9 +33,9 @@ public sealed class SessionTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN");
         sleep.Cancel();
 
-        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
+        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal("57014", Assert.IsType<PostgresException>(error.InnerException).SqlState);
-        Assert.True(cluster.ForwardedCancels > 0);
+        Assert.True(cluster.ForwardedCancelCount > 0);
         await connection.ExecuteAsync("rollback");
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
     }
@@ -43,16 +43,16 @@ public sealed class SessionTests(PostgresFixture postgres)
     [Fact]
     public async Task A_server_that_was_cancelled_is_not_reused()
     {
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 1 });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 1 });
         await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, ""));
         await using var connection = await pooler.ConnectAsync();
         await using NpgsqlCommand sleep = new("select pg_sleep(60) as given_to_nobody", connection);
-        var sleeping = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        var sleepTask = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync("app", "given_to_nobody");
         sleep.Cancel();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         await pooler.WaitForLogAsync("closing because: canceled: the request may still take effect");
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
     }
@@ -63,7 +63,7 @@ public sealed class SessionTests(PostgresFixture postgres)
     {
         FakeClusterOptions options = new()
         {
-            Nodes = 1,
+            NodeCount = 1,
             FailsDiscardAll = true,
             Version = version,
         };
@@ -107,7 +107,7 @@ public sealed class SessionTests(PostgresFixture postgres)
         await connection.ExecuteAsync("set search_path = pg_catalog");
         await connection.ExecuteAsync("set app.tenant = 'blue'");
         await connection.ExecuteAsync("set default_transaction_quality_of_service = background");
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections > 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount > 0));
         HashSet<string?> servers = [];
         for (var i = 0; i < 6 || (i < 600 && servers.Count < 3); i++)
         {
@@ -129,7 +129,7 @@ public sealed class SessionTests(PostgresFixture postgres)
     [Fact]
     public async Task A_client_that_is_pinned_moves_with_its_session()
     {
-        FakeClusterOptions options = new() { Nodes = 2, InitialWait = TimeSpan.FromSeconds(2) };
+        FakeClusterOptions options = new() { NodeCount = 2, InitialWait = TimeSpan.FromSeconds(2) };
         using FakeCluster cluster = new(postgres.Port, options);
         await using var pooler = await DcpProcess.StartAsync(
             CreateConfig(cluster, "transaction_state=pin inter=300ms")
@@ -154,26 +154,26 @@ public sealed class SessionTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync("migrating the client's session");
     }
 
-    /// <summary>CockroachDB gives no session away that has made a temporary table.</summary>
+    /// <summary>CockroachDB cannot migrate a session that has created a temporary table.</summary>
     [Fact]
     public async Task A_session_that_cannot_move_stays_until_its_node_ends_it()
     {
-        FakeClusterOptions options = new() { Nodes = 2, InitialWait = TimeSpan.Zero };
+        FakeClusterOptions options = new() { NodeCount = 2, InitialWait = TimeSpan.Zero };
         using FakeCluster cluster = new(postgres.Port, options);
         await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, "pool_mode=session inter=300ms"));
         await using var connection = await pooler.ConnectAsync();
         await connection.ExecuteAsync("set experimental_enable_temp_tables = on");
         await connection.ExecuteAsync("create temp table mine (a int)");
-        var node = cluster.Nodes.First(node => node.Connections > 0);
+        var node = cluster.Nodes.First(node => node.ConnectionCount > 0);
         TaskCompletionSource drainNoticed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        var stopping = node.StopAsync(drainNoticed.Task);
+        var stopTask = node.StopAsync(drainNoticed.Task);
         await pooler.WaitForLogAsync(
             "could not be moved off a server connection that is due to close: "
                 + "cannot serialize session with temporary schemas"
         );
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from mine"));
         drainNoticed.SetResult();
-        await stopping;
+        await stopTask;
         var error = await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"));
         Assert.Equal("57P01", error.SqlState);
     }
@@ -181,7 +181,10 @@ public sealed class SessionTests(PostgresFixture postgres)
     [Fact]
     public async Task CockroachDB_is_recognized_without_a_flavor_by_its_parameters()
     {
-        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 1, FailsDiscardAll = true });
+        using FakeCluster cluster = new(
+            postgres.Port,
+            new FakeClusterOptions { NodeCount = 1, FailsDiscardAll = true }
+        );
         PoolerConfig config = new();
         config.Databases["app"] = $"host={cluster.Hosts} port={cluster.Port} pool_mode=session pool_size=1";
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -203,7 +206,7 @@ public sealed class SessionTests(PostgresFixture postgres)
             other = await postgres.CreateDatabaseAsync();
         FakeClusterOptions options = new()
         {
-            Nodes = 2,
+            NodeCount = 2,
             Tenants = new Dictionary<string, string>
             {
                 ["acme-1"] = one,
@@ -226,13 +229,13 @@ public sealed class SessionTests(PostgresFixture postgres)
         Assert.Contains($"acme-2.app|{Users.Trust}|", pools, StringComparison.Ordinal);
         Assert.DoesNotContain("hidden", pools, StringComparison.Ordinal);
 
-        async Task<string?> GetDatabaseAsync(string? written, string database)
+        async Task<string?> GetDatabaseAsync(string? startupOptions, string database)
         {
             NpgsqlConnectionStringBuilder connectionString = new(
                 Connections.GetConnectionString(pooler.Port, database, Users.Trust)
             )
             {
-                Options = written,
+                Options = startupOptions,
             };
             await using var source = new NpgsqlSlimDataSourceBuilder(connectionString.ConnectionString)
                 .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
@@ -242,17 +245,17 @@ public sealed class SessionTests(PostgresFixture postgres)
         }
     }
 
-    private static PoolerConfig CreateConfig(FakeCluster cluster, string words)
+    private static PoolerConfig CreateConfig(FakeCluster cluster, string entryOptions)
     {
         PoolerConfig config = new();
-        config.Databases["app"] = $"{cluster.Entry} {words}";
+        config.Databases["app"] = $"{cluster.EntryOptions} {entryOptions}";
         return config;
     }
 
     private static async Task<FakeNode> FindConnectedNodeAsync(FakeCluster cluster)
     {
-        await Eventually.TrueAsync(() => cluster.Nodes.Any(node => node.Connections > 0));
-        return cluster.Nodes.First(node => node.Connections > 0);
+        await Eventually.TrueAsync(() => cluster.Nodes.Any(node => node.ConnectionCount > 0));
+        return cluster.Nodes.First(node => node.ConnectionCount > 0);
     }
 
     private static async Task<FakeNode> FindActiveNodeAsync(FakeCluster cluster)

@@ -7,9 +7,9 @@ namespace Dcp.SystemTests.Cockroach;
 /// <summary>Session state on one shared server of the fake for CockroachDB (which is not CockroachDB).</summary>
 public sealed class StateTests(PostgresFixture postgres)
 {
-    private const string Tenant = "select coalesce(current_setting('app.tenant', true), '')";
+    private const string TenantSql = "select coalesce(current_setting('app.tenant', true), '')";
 
-    private const string Schema = """
+    private const string SchemaSql = """
         create function set_tenant(name text) returns text language sql
             as $$ select set_config('app.tenant', name, false) $$;
         create function by_default(name text default set_tenant('default')) returns text language sql
@@ -43,12 +43,12 @@ public sealed class StateTests(PostgresFixture postgres)
         foreach (var (sql, tenant) in cases)
         {
             await one.QueryAsync(sql);
-            Assert.Equal([""], await two.QueryAsync(Tenant));
-            Assert.Equal([tenant], await one.QueryAsync(Tenant));
+            Assert.Equal([""], await two.QueryAsync(TenantSql));
+            Assert.Equal([tenant], await one.QueryAsync(TenantSql));
         }
 
         Assert.Equal(["fresh"], await one.QueryAsync("select fresh()"));
-        Assert.Equal([""], await two.QueryAsync(Tenant));
+        Assert.Equal([""], await two.QueryAsync(TenantSql));
         Assert.DoesNotContain("could not read", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
@@ -59,26 +59,26 @@ public sealed class StateTests(PostgresFixture postgres)
         await using var pooler = await StartAsync(cluster);
         using var client = await LogInAsync(pooler);
         await client.QueryAsync("select 1");
-        var before = cluster.Nodes[0].Metrics.Selects;
+        var before = cluster.Nodes[0].Metrics.SelectCount;
         Assert.Empty(await client.QueryAsync("insert into plain default values"));
         Assert.Equal(["a"], await client.QueryAsync("select lower('A') where now() is not null and random() < 2"));
         await client.QueryAsync("select 2");
-        Assert.Equal(before + 2, cluster.Nodes[0].Metrics.Selects);
+        Assert.Equal(before + 2, cluster.Nodes[0].Metrics.SelectCount);
     }
 
     [Theory]
     [InlineData("select 1")]
     [InlineData("do $$ begin execute reverse('1 tceles'); end $$")]
     [InlineData("select 1; reset search_path")]
-    public async Task A_SET_to_the_default_outlasts_a_startup_value_and_a_RESET_restores_that(string other)
+    public async Task SET_to_the_default_overrides_a_startup_value_until_RESET(string otherSql)
     {
-        const string Show =
+        const string ShowSettingsSql =
             "select current_setting('TimeZone') || ' ' || current_setting('statement_timeout') || ' ' "
             + "|| current_setting('default_transaction_read_only')";
         using var cluster = CreateCluster("v25.4.2");
         await using var pooler = await StartAsync(cluster);
-        using var plain = await LogInAsync(pooler);
-        var defaults = await plain.QueryAsync(Show);
+        using var plainClient = await LogInAsync(pooler);
+        var defaults = await plainClient.QueryAsync(ShowSettingsSql);
         var sets =
             $"set time zone '{defaults[0].Split(' ')[0]}'; set statement_timeout = 0; "
             + "set default_transaction_read_only = off";
@@ -91,22 +91,22 @@ public sealed class StateTests(PostgresFixture postgres)
         // One by one, in one text, and directly after a RESET.
         string[][] variants =
         [
-            [.. sets.Split("; "), other],
-            [$"{sets}; {other}"],
-            [$"reset all; {sets}; {other}"],
+            [.. sets.Split("; "), otherSql],
+            [$"{sets}; {otherSql}"],
+            [$"reset all; {sets}; {otherSql}"],
         ];
         foreach (var requests in variants)
         {
             foreach (var sql in requests)
                 await client.QueryAsync(sql);
 
-            Assert.Equal(defaults, await client.QueryAsync(Show));
-            Assert.Equal(defaults, await plain.QueryAsync(Show));
-            Assert.Equal(defaults, await client.QueryAsync(Show));
-            await client.QueryAsync($"reset timezone; reset statement_timeout; {other}");
+            Assert.Equal(defaults, await client.QueryAsync(ShowSettingsSql));
+            Assert.Equal(defaults, await plainClient.QueryAsync(ShowSettingsSql));
+            Assert.Equal(defaults, await client.QueryAsync(ShowSettingsSql));
+            await client.QueryAsync($"reset timezone; reset statement_timeout; {otherSql}");
             await client.QueryAsync("reset default_transaction_read_only");
-            Assert.Equal(defaults, await plain.QueryAsync(Show));
-            Assert.Equal(["Europe/Berlin 5s on"], await client.QueryAsync(Show));
+            Assert.Equal(defaults, await plainClient.QueryAsync(ShowSettingsSql));
+            Assert.Equal(["Europe/Berlin 5s on"], await client.QueryAsync(ShowSettingsSql));
         }
     }
 
@@ -162,16 +162,17 @@ public sealed class StateTests(PostgresFixture postgres)
         RawClient.LogInAsync(pooler.Port, "app", Users.Trust, startup);
 
     private FakeCluster CreateCluster(string version) =>
-        new(postgres.Port, new FakeClusterOptions { Nodes = 1, Version = version });
+        new(postgres.Port, new FakeClusterOptions { NodeCount = 1, Version = version });
 
-    private async Task<PoolerProcess> StartAsync(FakeCluster cluster, string words = "")
+    private async Task<PoolerProcess> StartAsync(FakeCluster cluster, string entryOptions = "")
     {
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-            await admin.ExecuteAsync($"grant all on schema public to public; {Schema}");
+            await admin.ExecuteAsync($"grant all on schema public to public; {SchemaSql}");
 
         PoolerConfig config = new();
-        config.Databases["app"] = $"{cluster.Entry} dbname={database} pool_mode=transaction pool_size=1 {words}";
+        config.Databases["app"] =
+            $"{cluster.EntryOptions} dbname={database} pool_mode=transaction pool_size=1 {entryOptions}";
         config.Settings["query_wait_timeout"] = "10";
         config.Settings["ignore_startup_parameters"] = "";
         return await DcpProcess.StartAsync(config);

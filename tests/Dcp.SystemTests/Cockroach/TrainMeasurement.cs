@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Cockroach;
 /// <summary>
 /// The train workload under SERIALIZABLE, whose transactions collide, with and without retry_transactions: what its
 /// clients have to retry themselves. The conflicts are PostgreSQL's own, behind the fake, which is not CockroachDB.
-/// Prints stats; asserts only that the data is whole:
+/// Prints stats; asserts only that the data is consistent. Run with
 /// <c>-class Dcp.SystemTests.Cockroach.TrainMeasurement -showLiveOutput</c>.
 /// </summary>
 [Trait("Category", "Slow")]
@@ -17,27 +17,27 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
     private const int Rounds = 3;
 
     [Fact]
-    public async Task Retries_of_clients_with_and_without_those_of_the_pooler()
+    public async Task Client_retries_with_and_without_pooler_retries()
     {
         await using var postgres = await PostgresServer.StartAsync();
         using FakeCluster cluster = new(postgres.Port);
-        var direct = $"postgresql://{Users.Admin}@127.0.0.1:{postgres.Port}/app";
+        var directUri = $"postgresql://{Users.Admin}@127.0.0.1:{postgres.Port}/app";
         for (var round = 1; round <= Rounds; round++)
         {
             foreach (var retries in (int[])[0, 20])
             {
                 PoolerConfig config = new();
-                config.Databases["app"] = $"{cluster.Entry} retry_transactions={retries} pool_size=24";
+                config.Databases["app"] = $"{cluster.EntryOptions} retry_transactions={retries} pool_size=24";
                 await using var pooler = await DcpProcess.StartAsync(config);
-                var pooled = $"postgresql://{Users.Admin}@127.0.0.1:{pooler.Port}/app";
-                await RunAsync("init", "train-jsonb", "--uri", direct, "--events", "2000", "--fresh");
-                // A worker that ends badly leaves its stats up to then.
+                var pooledUri = $"postgresql://{Users.Admin}@127.0.0.1:{pooler.Port}/app";
+                await RunAsync("init", "train-jsonb", "--uri", directUri, "--events", "2000", "--fresh");
+                // The exit code is not checked: a failed worker still reports its stats so far.
                 var run = await DcpProcess.RunAsync([
                     "workload",
                     "run",
                     "train-jsonb",
                     "--uri",
-                    pooled,
+                    pooledUri,
                     "-c",
                     "24",
                     "-d",
@@ -47,7 +47,7 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                     "--args",
                     "{\"delay\":0}",
                 ]);
-                await RunAsync("verify", "train-jsonb", "--uri", direct);
+                await RunAsync("verify", "train-jsonb", "--uri", directUri);
                 var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
                 output.WriteLine(
                     string.Create(
@@ -82,8 +82,18 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                 config.Databases["app"] =
                     $"host=127.0.0.1 port={postgres.Port} retry_transactions={retries} pool_size=16 connect_query='set default_transaction_isolation to serializable'";
                 await using var pooler = await DcpProcess.StartAsync(config);
-                string[] load = ["-n", "-c", "16", "-T", "8", "-f", script, pooler.Conninfo("app", Users.Admin)];
-                var text = (await Tool.RunAsync("pgbench", load)).EnsureSuccess().Output;
+                string[] pgbenchArguments =
+                [
+                    "-n",
+                    "-c",
+                    "16",
+                    "-T",
+                    "8",
+                    "-f",
+                    script,
+                    pooler.Conninfo("app", Users.Admin),
+                ];
+                var text = (await Tool.RunAsync("pgbench", pgbenchArguments)).EnsureSuccess().Output;
                 var lines = text.Split('\n')
                     .Where(line =>
                         line.Contains("processed", StringComparison.Ordinal)

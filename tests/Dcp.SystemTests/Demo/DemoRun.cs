@@ -5,8 +5,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Demo;
 
 /// <summary>
-/// A running <c>dcp demo</c> with a directory of its own for everything temporary, by which whatever it leaves behind
-/// is found: files there, and processes whose environment names it.
+/// A running <c>dcp demo</c> with its own temporary directory, which identifies its leftovers: files in that directory,
+/// and processes whose environment names it.
 /// </summary>
 internal sealed class DemoRun : IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class DemoRun : IAsyncDisposable
 
     public static async Task<DemoRun> StartAsync(params IEnumerable<string> arguments)
     {
-        // An unprivileged PostgreSQL has to get through to its directory below.
+        // An unprivileged PostgreSQL must be able to reach its data directory under this one.
         var root = Path.Combine(Path.GetTempPath(), $"dcp-demo-test-{Guid.NewGuid():N}");
         Directory.CreateDirectory(Path.Combine(root, "tmp"));
         // Tests that run in the background of a shell have SIGINT ignored, and would pass that on.
@@ -39,7 +39,7 @@ internal sealed class DemoRun : IAsyncDisposable
             "env",
             [
                 "--default-signal=INT",
-                await DcpBinary.PathAsync(),
+                await DcpBinary.GetPathAsync(),
                 "demo",
                 "--out",
                 Path.Combine(root, "out"),
@@ -59,7 +59,7 @@ internal sealed class DemoRun : IAsyncDisposable
     }
 
     /// <summary>Reads its output up to a line that contains a text.</summary>
-    public async Task WaitForAsync(string text)
+    public async Task WaitForOutputAsync(string text)
     {
         while (await _process.StandardOutput.ReadLineAsync(Cancellation) is { } line)
         {
@@ -87,7 +87,7 @@ internal sealed class DemoRun : IAsyncDisposable
     public Task AssertNothingLeftAsync() =>
         Eventually.MatchAsync(
             () => Task.FromResult<string[]>([.. ListProcesses(), .. Directory.EnumerateFileSystemEntries(TempPath)]),
-            left => left.Length == 0,
+            leftovers => leftovers.Length == 0,
             seconds: 120
         );
 
@@ -106,13 +106,13 @@ internal sealed class DemoRun : IAsyncDisposable
         {
             if (
                 int.TryParse(Path.GetFileName(directory), out var pid)
-                && Read(pid, "environ").Contains(TempPath, StringComparison.Ordinal)
+                && ReadProcFile(pid, "environ").Contains(TempPath, StringComparison.Ordinal)
             )
-                yield return $"process {pid} ({Read(pid, "cmdline").Replace('\0', ' ')})";
+                yield return $"process {pid} ({ReadProcFile(pid, "cmdline").Replace('\0', ' ')})";
         }
     }
 
-    private static string Read(int pid, string file)
+    private static string ReadProcFile(int pid, string file)
     {
         try
         {

@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Demo;
 [Trait("Category", "Tools")]
 public sealed class DemoTests
 {
-    private static readonly string[] Small =
+    private static readonly string[] SmallRunArguments =
     [
         "--connections",
         "24",
@@ -30,12 +30,20 @@ public sealed class DemoTests
         "2",
     ];
 
-    private static readonly string[] Endless = ["--connections", "8", "--iterations", "1000000", "--flights", "4000"];
+    private static readonly string[] EndlessRunArguments =
+    [
+        "--connections",
+        "8",
+        "--iterations",
+        "1000000",
+        "--flights",
+        "4000",
+    ];
 
     [Fact]
     public async Task A_demo_prints_its_findings_and_writes_results_and_report_and_leaves_nothing_else()
     {
-        await using var demo = await DemoRun.StartAsync(Small);
+        await using var demo = await DemoRun.StartAsync(SmallRunArguments);
 
         var (exitCode, error) = await demo.WaitForExitAsync();
 
@@ -91,8 +99,8 @@ public sealed class DemoTests
     [InlineData("cycles/s", Signals.Int, 130)]
     public async Task A_signal_at_any_stage_ends_everything_that_was_started(string stage, int signal, int expected)
     {
-        await using var demo = await DemoRun.StartAsync(Endless);
-        await demo.WaitForAsync(stage);
+        await using var demo = await DemoRun.StartAsync(EndlessRunArguments);
+        await demo.WaitForOutputAsync(stage);
 
         demo.Signal(signal);
         var (exitCode, error) = await demo.WaitForExitAsync();
@@ -106,8 +114,8 @@ public sealed class DemoTests
     [Fact]
     public async Task A_signal_when_the_pool_is_being_used_ends_the_pool_too()
     {
-        await using var demo = await DemoRun.StartAsync(Small);
-        await demo.WaitForAsync("Comparison, direct: 24 clients");
+        await using var demo = await DemoRun.StartAsync(SmallRunArguments);
+        await demo.WaitForOutputAsync("Comparison, direct: 24 clients");
 
         demo.Signal(Signals.Int);
         await demo.WaitForExitAsync();
@@ -118,8 +126,8 @@ public sealed class DemoTests
     [Fact]
     public async Task Even_a_demo_that_is_killed_leaves_nothing()
     {
-        await using var demo = await DemoRun.StartAsync(Endless);
-        await demo.WaitForAsync("cycles/s");
+        await using var demo = await DemoRun.StartAsync(EndlessRunArguments);
+        await demo.WaitForOutputAsync("cycles/s");
 
         demo.Signal(Signals.Kill);
         await demo.WaitForExitAsync();

@@ -94,40 +94,43 @@ internal sealed class FakeCockroach : IDisposable
     private readonly CertificateFiles _files = new();
     private readonly string _home = Directory.CreateTempSubdirectory("dcp-fake-crdb-").FullName;
 
-    /// <param name="target">Port of the PostgreSQL behind the nodes; 0 for none.</param>
-    public FakeCockroach(int target = 0)
+    /// <param name="postgresPort">Port of the PostgreSQL behind the nodes; 0 for none.</param>
+    public FakeCockroach(int postgresPort = 0)
     {
-        (Certificate, Key) = _files.Issue("node", secretKey: true, CockroachPlan.Addresses);
-        File.Copy(_files.Authority, Path.Combine(_home, "ca.crt"));
-        File.Copy(Certificate, Path.Combine(_home, "node.crt"));
-        File.Copy(Key, Path.Combine(_home, "node.key"));
-        Program = Path.Combine(_home, "cockroach");
-        SetTarget(target);
+        (CertificatePath, KeyPath) = _files.Issue("node", ownerOnlyKey: true, CockroachPlan.Addresses);
+        File.Copy(_files.AuthorityPath, Path.Combine(_home, "ca.crt"));
+        File.Copy(CertificatePath, Path.Combine(_home, "node.crt"));
+        File.Copy(KeyPath, Path.Combine(_home, "node.key"));
+        ProgramPath = Path.Combine(_home, "cockroach");
+        SetPostgresPort(postgresPort);
     }
 
-    public string Program { get; }
+    public string ProgramPath { get; }
 
-    /// <summary>Of the nodes, and of the PostgreSQL behind them.</summary>
-    public string Certificate { get; }
+    /// <summary>The certificate of the nodes and of the PostgreSQL behind them.</summary>
+    public string CertificatePath { get; }
 
-    public string Key { get; }
+    public string KeyPath { get; }
 
     /// <summary>Its calls, one per line, with the SQL it was given.</summary>
-    public string Calls => File.ReadAllText(Path.Combine(_home, "calls"));
+    public string CallLog => File.ReadAllText(Path.Combine(_home, "calls"));
 
-    /// <summary>No node starts any more.</summary>
+    /// <summary>Makes every later start of a node fail.</summary>
     public void FailNodeStarts() => File.WriteAllText(Path.Combine(_home, "broken"), "");
 
-    public void SetTarget(int port)
+    public void SetPostgresPort(int port)
     {
         File.WriteAllText(
-            Program,
+            ProgramPath,
             Script
                 .Replace("@HOME@", _home, StringComparison.Ordinal)
                 .Replace("@TARGET@", $"{port}", StringComparison.Ordinal)
         );
         if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(Program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            File.SetUnixFileMode(
+                ProgramPath,
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+            );
     }
 
     public void Dispose()

@@ -14,7 +14,11 @@ public sealed class GuardedProcessTests
     public async Task A_process_that_ignores_the_signal_is_killed_after_its_limit()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        var process = await Start(directory, ShortTimeout, "trap '' TERM; echo ready; while :; do sleep 0.1; done");
+        var process = await StartAsync(
+            directory,
+            ShortTimeout,
+            "trap '' TERM; echo ready; while :; do sleep 0.1; done"
+        );
         await WaitUntilReadyAsync(directory);
 
         await process.DisposeAsync();
@@ -27,7 +31,7 @@ public sealed class GuardedProcessTests
     public async Task A_process_that_fails_reports_the_end_of_its_log()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        await using var process = await Start(directory, LongTimeout, "echo it was the butler; exit 7");
+        await using var process = await StartAsync(directory, LongTimeout, "echo it was the butler; exit 7");
 
         var log = await process.WaitForExitAsync(Cancellation);
 
@@ -40,7 +44,7 @@ public sealed class GuardedProcessTests
     public async Task A_process_that_succeeds_reports_no_error()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        await using var process = await Start(directory, LongTimeout, "echo all is well");
+        await using var process = await StartAsync(directory, LongTimeout, "echo all is well");
 
         Assert.Equal("", await process.WaitForExitAsync(Cancellation));
     }
@@ -50,7 +54,7 @@ public sealed class GuardedProcessTests
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
         var markerFile = Path.GetTempFileName();
-        var process = await Start(
+        var process = await StartAsync(
             directory,
             LongTimeout,
             $"trap 'echo stopped >{markerFile}; exit 0' TERM; echo ready; while :; do sleep 0.1; done"
@@ -67,7 +71,7 @@ public sealed class GuardedProcessTests
     public async Task No_signal_is_ignored_from_the_start()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        await using var process = await Start(
+        await using var process = await StartAsync(
             directory,
             LongTimeout,
             "grep SigIgn /proc/self/status; echo ready; while :; do sleep 0.1; done"
@@ -89,6 +93,6 @@ public sealed class GuardedProcessTests
         );
     }
 
-    private static Task<GuardedProcess> Start(string directory, TimeSpan limit, string script) =>
-        GuardedProcess.StartAsync(directory, owner: null, "TERM", limit, ["sh", "-c", script]);
+    private static Task<GuardedProcess> StartAsync(string directory, TimeSpan stopTimeout, string script) =>
+        GuardedProcess.StartAsync(directory, owner: null, "TERM", stopTimeout, ["sh", "-c", script]);
 }

@@ -10,8 +10,8 @@ namespace Dcp.SystemTests.Demo;
 [Trait("Category", "Tools")]
 public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IAsyncLifetime
 {
-    // A line through samples, a bar, or a point; axes and ticks are none of these: they have no colour of their own.
-    private const string DrawnCharts = """
+    // Returns each chart's width and its number of long SVG paths, which are the plotted data.
+    private const string DrawnChartsScript = """
         () => [...document.querySelectorAll('.chart[id]')].map(chart => ({
             id: chart.id,
             lines: [...chart.querySelectorAll('svg path')].filter(path => path.getAttribute('d').length > 60).length,
@@ -20,7 +20,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         """;
 
     // Text of a chart that reaches beyond its edge.
-    private const string ClippedLabels = """
+    private const string ClippedLabelsScript = """
         () => [...document.querySelectorAll('.chart[id] svg')].flatMap(svg => {
             const frame = svg.getBoundingClientRect();
             return [...svg.querySelectorAll('text')]
@@ -32,7 +32,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         """;
 
     // A chart that is higher than its reserved space covers the text below it.
-    private const string OverflowingCharts = """
+    private const string OverflowingChartsScript = """
         () => [...document.querySelectorAll('.chart[id]')]
             .filter(chart => (chart.querySelector('svg')?.getBoundingClientRect().height ?? 0) > chart.clientHeight + 1)
             .map(chart => chart.id)
@@ -73,7 +73,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], width, scheme);
 
         await AssertDrawnAsync(51);
-        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ClippedLabels));
+        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ClippedLabelsScript));
         var background = await Page.EvaluateExpressionAsync<string>(
             "getComputedStyle(document.documentElement).backgroundColor"
         );
@@ -111,19 +111,19 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
     [Fact]
     public async Task Rounds_of_three_targets_and_hostile_names_are_drawn_as_text()
     {
-        const string Evil = "<img src=x onerror=alert(1)>";
+        const string HostileName = "<img src=x onerror=alert(1)>";
         RunResult[] runs =
         [
             .. SampleRuns.Rounds("direct", 1, 1.2, 1.1),
             .. SampleRuns.Rounds("dcp", 0.5, 0.4, 0.6),
-            .. SampleRuns.Rounds("evil", 0.7, 0.8).Select(run => run with { Target = Evil }),
+            .. SampleRuns.Rounds("evil", 0.7, 0.8).Select(run => run with { Target = HostileName }),
         ];
 
         await OpenAsync(runs, 1280, "light");
 
         await AssertDrawnAsync(72);
         Assert.Equal(0, await Page.EvaluateExpressionAsync<int>("document.images.length"));
-        Assert.True(await Page.EvaluateExpressionAsync<bool>($"document.body.innerText.includes('{Evil}')"));
+        Assert.True(await Page.EvaluateExpressionAsync<bool>($"document.body.innerText.includes('{HostileName}')"));
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         await Page.SetViewportAsync(new ViewPortOptions { Width = 690, Height = 1000 });
         await Page.EvaluateExpressionAsync("dispatchEvent(new Event('beforeprint'))");
         await Page.EmulateMediaTypeAsync(PuppeteerSharp.Media.MediaType.Print);
-        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(OverflowingCharts));
+        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(OverflowingChartsScript));
         Assert.Equal(
             "rgb(255, 255, 255)",
             await Page.EvaluateExpressionAsync<string>("getComputedStyle(document.documentElement).backgroundColor")
@@ -172,11 +172,11 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         );
     }
 
-    private async Task AssertDrawnAsync(int expected)
+    private async Task AssertDrawnAsync(int chartCount)
     {
-        var charts = await Page.EvaluateFunctionAsync<DrawnChart[]>(DrawnCharts);
+        var charts = await Page.EvaluateFunctionAsync<DrawnChart[]>(DrawnChartsScript);
         Assert.All(charts, chart => Assert.True(chart.Lines > 0 && chart.Width > 100, $"{chart.Id} shows nothing"));
-        Assert.Equal(expected, charts.Length);
+        Assert.Equal(chartCount, charts.Length);
         Assert.Empty(_errors);
         Assert.All(_requests, url => Assert.Matches("^(file|data):", url));
     }

@@ -7,9 +7,9 @@ using Dcp.Workload.Results;
 namespace Dcp.SystemTests.Demo;
 
 /// <summary>
-/// With <see cref="FakeCockroach"/> in the place of <c>cockroach</c>: a real one cannot be had here. What these tests
-/// show is that the command lines are the documented ones, in order, and that processes and files go away; nothing
-/// about CockroachDB itself.
+/// With <see cref="FakeCockroach"/> in the place of <c>cockroach</c>: the real program is not available here. What
+/// these tests show is that the command lines are the documented ones, in order, and that processes and files go away;
+/// nothing about CockroachDB itself.
 /// </summary>
 [Trait("Category", "Tools")]
 public sealed class ScratchCockroachTests
@@ -19,62 +19,63 @@ public sealed class ScratchCockroachTests
     [Fact]
     public async Task Three_nodes_are_started_and_initialized_by_the_documented_commands()
     {
-        using FakeCockroach program = new();
+        using FakeCockroach fake = new();
         int[] pids;
         string calls;
-        var (sql, http) = (0, 0);
-        await using (var cockroach = await ScratchCockroach.StartAsync(program.Program, Cancellation))
+        var (sqlPort, httpPort) = (0, 0);
+        await using (var cockroach = await ScratchCockroach.StartAsync(fake.ProgramPath, Cancellation))
         {
-            (sql, http) = (cockroach.Port, cockroach.HttpUris[0].Port);
+            (sqlPort, httpPort) = (cockroach.Port, cockroach.HttpUris[0].Port);
             pids = [.. cockroach.Pids];
-            calls = program.Calls;
+            calls = fake.CallLog;
             Assert.Equal("CockroachDB v25.2.1, 3 nodes", cockroach.Version);
             Assert.Equal(
-                CockroachPlan.Addresses.Select(address => $"https://{address}:{http}/"),
+                CockroachPlan.Addresses.Select(address => $"https://{address}:{httpPort}/"),
                 cockroach.HttpUris.Select(uri => uri.ToString())
             );
             Assert.Contains("user=pgb&", cockroach.UserUri.Query, StringComparison.Ordinal);
             Assert.Contains(
-                $"host=127.0.0.1,127.0.0.2,127.0.0.3&port={sql}&sslmode=verify-full&",
+                $"host=127.0.0.1,127.0.0.2,127.0.0.3&port={sqlPort}&sslmode=verify-full&",
                 cockroach.UserUri.Query,
                 StringComparison.Ordinal
             );
-            Assert.Contains($"host=127.0.0.1&port={sql}&", cockroach.AdminUri.Query, StringComparison.Ordinal);
+            Assert.Contains($"host=127.0.0.1&port={sqlPort}&", cockroach.AdminUri.Query, StringComparison.Ordinal);
             Assert.All(pids, pid => Assert.True(Directory.Exists($"/proc/{pid}")));
         }
 
         Assert.Equal(3, pids.Length);
         Assert.All(pids, pid => Assert.False(Directory.Exists($"/proc/{pid}"), $"process {pid} is left"));
-        var join = $"--join=127.0.0.1:{sql},127.0.0.2:{sql},127.0.0.3:{sql} --listening-url-file=listening-url";
-        string Start(int node) =>
-            $"start --certs-dir=[^ ]*certs --store=data --listen-addr=127.0.0.{node}:{sql} --http-addr=127.0.0.{node}:{http} {join}";
-        var init = $"init --certs-dir=certs --host=127.0.0.1:{sql}";
+        var join =
+            $"--join=127.0.0.1:{sqlPort},127.0.0.2:{sqlPort},127.0.0.3:{sqlPort} --listening-url-file=listening-url";
+        string GetStartPattern(int node) =>
+            $"start --certs-dir=[^ ]*certs --store=data --listen-addr=127.0.0.{node}:{sqlPort} --http-addr=127.0.0.{node}:{httpPort} {join}";
+        var init = $"init --certs-dir=certs --host=127.0.0.1:{sqlPort}";
         AssertInOrder(
             calls,
             "cert create-ca --certs-dir=certs --ca-key=safe/ca.key",
             "cert create-node 127.0.0.1 127.0.0.2 127.0.0.3 localhost --certs-dir=certs --ca-key=safe/ca.key",
             "cert create-client root --certs-dir=certs --ca-key=safe/ca.key",
-            Start(1),
+            GetStartPattern(1),
             init,
             init,
-            $"sql --certs-dir=certs --host=127.0.0.1:{sql} --file=users.sql",
+            $"sql --certs-dir=certs --host=127.0.0.1:{sqlPort} --file=users.sql",
             "CREATE ROLE me WITH LOGIN PASSWORD '[0-9a-f]{32}';",
             "GRANT admin TO me;",
             "CREATE ROLE pgb WITH LOGIN PASSWORD '[0-9a-f]{32}';",
             "version --build-tag"
         );
-        AssertInOrder(calls, Start(2), init);
-        AssertInOrder(calls, Start(3), init);
+        AssertInOrder(calls, GetStartPattern(2), init);
+        AssertInOrder(calls, GetStartPattern(3), init);
     }
 
     [Fact]
     public async Task A_node_that_does_not_start_reports_the_end_of_its_log()
     {
-        using FakeCockroach program = new();
-        program.FailNodeStarts();
+        using FakeCockroach fake = new();
+        fake.FailNodeStarts();
 
         var error = await Assert.ThrowsAsync<DatabaseUnavailableException>(() =>
-            ScratchCockroach.StartAsync(program.Program, Cancellation)
+            ScratchCockroach.StartAsync(fake.ProgramPath, Cancellation)
         );
 
         Assert.Contains("no store for you", error.Message, StringComparison.Ordinal);
@@ -96,14 +97,14 @@ public sealed class ScratchCockroachTests
     [Fact]
     public async Task A_demo_runs_directly_on_three_nodes_and_through_dcp_and_leaves_nothing()
     {
-        using FakeCockroach program = new();
-        await using var postgres = await StartPostgresAsync(program);
-        program.SetTarget(postgres.Port);
+        using FakeCockroach fake = new();
+        await using var postgres = await StartPostgresAsync(fake);
+        fake.SetPostgresPort(postgres.Port);
         await using var demo = await DemoRun.StartAsync(
             "--database",
             "cockroach",
             "--binary",
-            program.Program,
+            fake.ProgramPath,
             "--connections",
             "12",
             "--pool-size",
@@ -137,10 +138,10 @@ public sealed class ScratchCockroachTests
         await demo.AssertNothingLeftAsync();
     }
 
-    private static async Task<PostgresServer> StartPostgresAsync(FakeCockroach program)
+    private static async Task<PostgresServer> StartPostgresAsync(FakeCockroach fake)
     {
         if (UnixAccount.ForDatabase() is { } account)
-            (await Tool.RunAsync("chown", [$"{account.Uid}:{account.Gid}", program.Key])).EnsureSuccess();
+            (await Tool.RunAsync("chown", [$"{account.Uid}:{account.Gid}", fake.KeyPath])).EnsureSuccess();
         var postgres = await PostgresServer.StartAsync(
             new PostgresOptions
             {
@@ -154,8 +155,8 @@ public sealed class ScratchCockroachTests
                 Settings = new Dictionary<string, string>
                 {
                     ["ssl"] = "on",
-                    ["ssl_cert_file"] = program.Certificate,
-                    ["ssl_key_file"] = program.Key,
+                    ["ssl_cert_file"] = fake.CertificatePath,
+                    ["ssl_key_file"] = fake.KeyPath,
                 },
             }
         );

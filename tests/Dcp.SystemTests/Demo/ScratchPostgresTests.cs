@@ -10,7 +10,7 @@ public sealed class ScratchPostgresTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_scratch_database_takes_its_user_and_goes_away_with_its_directory()
+    public async Task A_scratch_database_accepts_its_user_and_is_removed_on_dispose()
     {
         string directory;
         int pid;
@@ -18,13 +18,13 @@ public sealed class ScratchPostgresTests
         {
             directory = postgres.SocketDirectory;
             pid = postgres.Pid;
-            await using NpgsqlConnection connection = new(ConnectionString(postgres));
+            await using NpgsqlConnection connection = new(GetConnectionString(postgres));
             await connection.OpenAsync(Cancellation);
 
             Assert.StartsWith("PostgreSQL ", postgres.Version, StringComparison.Ordinal);
-            Assert.Equal("pgb", await Scalar(connection, "select current_user"));
-            Assert.Equal("50", await Scalar(connection, "show max_connections"));
-            Assert.Equal("on", await Scalar(connection, "show fsync"));
+            Assert.Equal("pgb", await ScalarAsync(connection, "select current_user"));
+            Assert.Equal("50", await ScalarAsync(connection, "show max_connections"));
+            Assert.Equal("on", await ScalarAsync(connection, "show fsync"));
             Assert.True(Directory.Exists($"/proc/{pid}"));
         }
 
@@ -33,35 +33,35 @@ public sealed class ScratchPostgresTests
     }
 
     [Fact]
-    public async Task A_machine_without_PostgreSQL_gets_one_of_its_own()
+    public async Task A_downloaded_PostgreSQL_runs_and_includes_pgbench()
     {
         using SharedTempDirectory folder = new();
-        var programs = await PostgresDownloader.DownloadAsync(folder["postgresql"], Cancellation);
+        var programDirectory = await PostgresDownloader.DownloadAsync(folder["postgresql"], Cancellation);
 
         await using var postgres = await ScratchPostgres.StartAsync(
-            new() { ProgramDirectory = programs },
+            new() { ProgramDirectory = programDirectory },
             Cancellation
         );
 
-        await using NpgsqlConnection connection = new(ConnectionString(postgres));
+        await using NpgsqlConnection connection = new(GetConnectionString(postgres));
         await connection.OpenAsync(Cancellation);
-        Assert.Equal(1, await Scalar(connection, "select 1"));
-        Assert.True(File.Exists(Path.Combine(programs, "pgbench")));
+        Assert.Equal(1, await ScalarAsync(connection, "select 1"));
+        Assert.True(File.Exists(Path.Combine(programDirectory, "pgbench")));
     }
 
     [Fact]
     public async Task Without_durability_nothing_waits_for_the_disk()
     {
         await using var postgres = await ScratchPostgres.StartAsync(new() { Durable = false }, Cancellation);
-        await using NpgsqlConnection connection = new(ConnectionString(postgres));
+        await using NpgsqlConnection connection = new(GetConnectionString(postgres));
         await connection.OpenAsync(Cancellation);
 
-        Assert.Equal("off", await Scalar(connection, "show fsync"));
-        Assert.Equal("off", await Scalar(connection, "show synchronous_commit"));
+        Assert.Equal("off", await ScalarAsync(connection, "show fsync"));
+        Assert.Equal("off", await ScalarAsync(connection, "show synchronous_commit"));
     }
 
     [Fact]
-    public async Task A_setting_that_postgres_rejects_is_reported_with_its_own_words()
+    public async Task An_invalid_setting_is_reported_with_the_PostgreSQL_error()
     {
         ScratchPostgresOptions options = new()
         {
@@ -79,7 +79,7 @@ public sealed class ScratchPostgresTests
     public async Task A_wrong_password_is_rejected()
     {
         await using var postgres = await ScratchPostgres.StartAsync(new(), Cancellation);
-        NpgsqlConnectionStringBuilder login = new(ConnectionString(postgres)) { Password = "wrong" };
+        NpgsqlConnectionStringBuilder login = new(GetConnectionString(postgres)) { Password = "wrong" };
         await using NpgsqlConnection connection = new(login.ConnectionString);
 
         var error = await Assert.ThrowsAsync<PostgresException>(() => connection.OpenAsync(Cancellation));
@@ -87,7 +87,7 @@ public sealed class ScratchPostgresTests
         Assert.Equal("28P01", error.SqlState);
     }
 
-    private static string ConnectionString(ScratchPostgres postgres) =>
+    private static string GetConnectionString(ScratchPostgres postgres) =>
         new NpgsqlConnectionStringBuilder
         {
             Host = postgres.Host,
@@ -100,7 +100,7 @@ public sealed class ScratchPostgresTests
             CommandTimeout = 60,
         }.ConnectionString;
 
-    private static async Task<object?> Scalar(NpgsqlConnection connection, string sql)
+    private static async Task<object?> ScalarAsync(NpgsqlConnection connection, string sql)
     {
         await using NpgsqlCommand command = new(sql, connection);
         return await command.ExecuteScalarAsync(Cancellation);

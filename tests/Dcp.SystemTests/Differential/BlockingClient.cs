@@ -77,11 +77,11 @@ internal sealed partial class BlockingClient : IDisposable
     }
 
     /// <summary>Reads up to a number of ReadyForQuery messages.</summary>
-    internal List<string> Receive(int responses)
+    internal List<string> Receive(int responseCount)
     {
         List<string> lines = [];
-        while (responses > 0 && ReceiveOne(lines) is { } code)
-            responses -= code == BackendCode.ReadyForQuery ? 1 : 0;
+        while (responseCount > 0 && ReceiveOne(lines) is { } code)
+            responseCount -= code == BackendCode.ReadyForQuery ? 1 : 0;
 
         return lines;
     }

@@ -1,10 +1,10 @@
 namespace Dcp.SystemTests.Differential;
 
 /// <summary>The first response of a sequence that dcp and the database disagree on.</summary>
-/// <param name="Steps">All steps up to the one that got these answers.</param>
+/// <param name="Steps">All steps up to the one whose responses differ.</param>
 internal sealed record Difference(Step[] Steps, string StateQuery, List<string> Expected, List<string> Actual)
 {
-    private const int MessagesShown = 3;
+    private const int MaxMessagesShown = 3;
 
     /// <summary>The types or SQLSTATEs of the first messages that differ. One fault rarely has several kinds.</summary>
     internal string Kind => $"{GetKind(Expected)} / {GetKind(Actual)}";
@@ -29,5 +29,5 @@ internal sealed record Difference(Step[] Steps, string StateQuery, List<string> 
 
     private string FormatRemainder(List<string> response) =>
         (EqualPrefixLength > 0 ? $"({EqualPrefixLength} equal messages) " : "")
-        + string.Join("  ·  ", response.Skip(EqualPrefixLength).Take(MessagesShown).Select(Text.Printable));
+        + string.Join("  ·  ", response.Skip(EqualPrefixLength).Take(MaxMessagesShown).Select(Text.ToPrintable));
 }

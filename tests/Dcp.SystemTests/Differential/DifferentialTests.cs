@@ -13,9 +13,9 @@ namespace Dcp.SystemTests.Differential;
 public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper output)
     : IClassFixture<SequenceServers>
 {
-    private static readonly int s_count = ReadIntVariable("DCP_SEQUENCES") ?? 40;
-    private static readonly int s_first = ReadIntVariable("DCP_SEQUENCES_FIRST") ?? 0;
-    private static readonly int s_shrunk = ReadIntVariable("DCP_SEQUENCES_SHRUNK") ?? 1;
+    private static readonly int s_sequenceCount = ReadIntVariable("DCP_SEQUENCES") ?? 40;
+    private static readonly int s_firstSeed = ReadIntVariable("DCP_SEQUENCES_FIRST") ?? 0;
+    private static readonly int s_maxShrunkPerKind = ReadIntVariable("DCP_SEQUENCES_SHRUNK") ?? 1;
 
     public static TheoryData<string> Profiles => SelectNames(Profile.All);
 
@@ -23,7 +23,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
 
     [Theory]
     [MemberData(nameof(CommonProfiles))]
-    public async Task The_systems_PostgreSQL_answers_as_on_direct_connections(string profile) =>
+    public async Task The_installed_PostgreSQL_responds_as_on_direct_connections(string profile) =>
         await RunAsync(await servers.GetAsync(null), Profile.All.Single(one => one.Name == profile));
 
     [Theory]
@@ -34,12 +34,17 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
             Profile.All.Single(one => one.Name == profile)
         );
 
-    /// <summary>They differ in RESET ALL, in autocommit_before_ddl and in the parameters that they report.</summary>
+    /// <summary>
+    /// The two versions differ in RESET ALL, in autocommit_before_ddl and in the parameters that they report.
+    /// </summary>
     [Theory]
     [InlineData("v24.3.9", "")]
     [InlineData("v26.3.0", "retry_transactions=1")]
     public async Task The_fake_CockroachDB_responds_as_on_direct_connections(string version, string entry) =>
-        await RunAsync(await servers.GetAsync(null), new Profile(version) { Cockroach = version, Entry = entry });
+        await RunAsync(
+            await servers.GetAsync(null),
+            new Profile(version) { CockroachVersion = version, EntryOptions = entry }
+        );
 
     [Theory]
     [InlineData("moves")]
@@ -69,28 +74,28 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         await environment.StartAsync();
 
         // Each profile and version has sequences of its own.
-        var offset = GetHash($"{profile.Name} {profile.Version}");
+        var seedOffset = GetHash($"{profile.Name} {profile.Version}");
         List<string> reports = [];
-        List<string> failed = [];
+        List<string> failureKinds = [];
         Sequence? previous = null;
-        for (var seed = s_first; seed < s_first + s_count; seed++)
+        for (var seed = s_firstSeed; seed < s_firstSeed + s_sequenceCount; seed++)
         {
-            var sequence = SequenceGrammar.Generate(offset + seed, profile);
+            var sequence = SequenceGrammar.Generate(seedOffset + seed, profile);
             if (environment.Run(sequence) is not { } difference)
             {
                 previous = sequence;
                 continue;
             }
 
-            failed.Add(difference.Kind);
+            failureKinds.Add(difference.Kind);
             await environment.SwitchToNewEntryAsync();
-            if (failed.Count(kind => kind == difference.Kind) <= s_shrunk)
+            if (failureKinds.Count(kind => kind == difference.Kind) <= s_maxShrunkPerKind)
                 reports.Add($"Seed {seed}{await ExplainAsync(environment, previous, sequence, difference)}");
 
             previous = null;
         }
 
-        var summary = $"{failed.Count} of {s_count} sequences differ";
+        var summary = $"{failureKinds.Count} of {s_sequenceCount} sequences differ";
         output.WriteLine($"{profile.Name}: {summary}");
         reports.AddRange(
             environment
@@ -99,8 +104,8 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
                 .Take(3)
         );
         Assert.True(
-            failed.Count + reports.Count == 0,
-            $"{summary}: {string.Join(", ", failed.CountBy(kind => kind))}\n\n{string.Join("\n\n", reports)}\n"
+            failureKinds.Count + reports.Count == 0,
+            $"{summary}: {string.Join(", ", failureKinds.CountBy(kind => kind))}\n\n{string.Join("\n\n", reports)}\n"
         );
     }
 
@@ -129,7 +134,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         }
     }
 
-    /// <summary>The same in every process, unlike the hash code of a string.</summary>
+    /// <summary>Computes a hash that is the same in every process, unlike a string's hash code.</summary>
     private static int GetHash(string text) =>
         text.Aggregate(0, (hash, letter) => ((hash * 4001) + letter) % 500_009) * 4000;
 

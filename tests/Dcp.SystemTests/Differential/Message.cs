@@ -8,12 +8,12 @@ internal abstract record Message
 {
     internal virtual IEnumerable<Statement> Statements => [];
 
-    internal abstract IEnumerable<Action<IBufferWriter<byte>>> Parts { get; }
+    internal abstract IEnumerable<Action<IBufferWriter<byte>>> Writers { get; }
 
     /// <summary>Replacements to try while shrinking.</summary>
     internal virtual IEnumerable<Message> Simplifications => [];
 
-    private static IEnumerable<Action<IBufferWriter<byte>>> CopyParts(Statement statement) =>
+    private static IEnumerable<Action<IBufferWriter<byte>>> GetCopyWriters(Statement statement) =>
         statement.CopyData switch
         {
             null => [],
@@ -21,25 +21,29 @@ internal abstract record Message
             var rows => [Send.CopyData(rows), Send.CopyDone],
         };
 
-    internal sealed record Query(params Statement[] All) : Message
+    internal sealed record Query(params Statement[] AllStatements) : Message
     {
-        /// <summary>No Sync ends the batch before it.</summary>
+        /// <summary>The Query is sent inside an open batch, with no Sync before it.</summary>
         public bool JoinsBatch { get; init; }
 
-        internal override IEnumerable<Statement> Statements => All;
+        internal override IEnumerable<Statement> Statements => AllStatements;
 
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
-            [Send.Query(string.Join("; ", All.Select(one => one.Sql))), .. All.SelectMany(CopyParts)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
+            [
+                Send.Query(string.Join("; ", AllStatements.Select(one => one.Sql))),
+                .. AllStatements.SelectMany(GetCopyWriters),
+            ];
 
-        /// <summary>If its commit fails, no command tag shows that the statements are gone.</summary>
-        internal bool MayDeallocateSilently => All[^1].Sql == "deallocate all" && (JoinsBatch || All.Length > 1);
+        /// <summary>If its commit fails, no command tag shows that the prepared statements were deallocated.</summary>
+        internal bool MayDeallocateSilently =>
+            AllStatements[^1].Sql == "deallocate all" && (JoinsBatch || AllStatements.Length > 1);
 
         internal override IEnumerable<Message> Simplifications =>
-            (All.Length > 1 ? Shrinker.WithoutOne(All) : [])
-                .Select(remaining => this with { All = remaining })
+            (AllStatements.Length > 1 ? Shrinker.WithoutOne(AllStatements) : [])
+                .Select(remaining => this with { AllStatements = remaining })
                 .Concat(JoinsBatch ? [this with { JoinsBatch = false }] : []);
 
-        public override string ToString() => string.Join("; ", All.AsEnumerable());
+        public override string ToString() => string.Join("; ", AllStatements.AsEnumerable());
     }
 
     /// <summary>A Query that the database skips, because it follows an error in a batch.</summary>
@@ -47,7 +51,7 @@ internal abstract record Message
     {
         private static readonly Run s_failure = new("", "select 1 / 0");
 
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [.. s_failure.Parts, Send.Query(Sql)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [.. s_failure.Writers, Send.Query(Sql)];
 
         public override string ToString() => $"{s_failure}  »  {Text.Shorten(Sql)}";
     }
@@ -58,11 +62,11 @@ internal abstract record Message
         internal override IEnumerable<Statement> Statements => [Statement];
 
         // As libpq does, this sends a Sync before it learns that the statement is a COPY.
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
             [
                 Send.Parse(Name, Statement.Sql),
-                .. new Execute(Name, Statement).Parts,
-                .. Statement.CopyData is null ? [] : CopyParts(Statement).Prepend(Send.Sync),
+                .. new Execute(Name, Statement).Writers,
+                .. Statement.CopyData is null ? [] : GetCopyWriters(Statement).Prepend(Send.Sync),
             ];
 
         internal override IEnumerable<Message> Simplifications =>
@@ -75,7 +79,7 @@ internal abstract record Message
 
     internal sealed record Parse(string Name, Statement Statement) : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Parse(Name, Statement.Sql)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [Send.Parse(Name, Statement.Sql)];
 
         public override string ToString() => $"Parse({Name}) {Text.Shorten(Statement.Sql)}";
     }
@@ -86,7 +90,7 @@ internal abstract record Message
     {
         internal override IEnumerable<Statement> Statements => [Statement];
 
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
             [Send.Bind(Name, Statement.Values), Send.DescribePortal, Send.Execute];
 
         public override string ToString() => $"Execute({Name}){Statement with { Sql = "" }}";
@@ -94,28 +98,28 @@ internal abstract record Message
 
     internal sealed record Describe(string Name) : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Describe(Name)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [Send.Describe(Name)];
 
         public override string ToString() => $"Describe({Name})";
     }
 
     internal sealed record Close(string Name) : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Close(Name)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [Send.Close(Name)];
 
         public override string ToString() => $"Close({Name})";
     }
 
     internal sealed record Flush : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Flush];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [Send.Flush];
 
         public override string ToString() => "Flush";
     }
 
     internal sealed record Sync : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Sync];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [Send.Sync];
 
         public override string ToString() => "Sync";
     }

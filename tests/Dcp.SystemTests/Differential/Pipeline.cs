@@ -8,8 +8,8 @@ internal sealed record Pipeline(params Message[] Messages)
     /// <summary>Positions at which the bytes are split on their way to dcp, modulo their length.</summary>
     public int[] SplitPoints { get; init; } = [];
 
-    /// <summary>A SQLSTATE that the manual allows in place of the database's answer.</summary>
-    public string? AllowedError { get; init; }
+    /// <summary>A SQLSTATE that the manual allows in place of the database's response.</summary>
+    public string? AllowedSqlState { get; init; }
 
     /// <summary>
     /// The number of ReadyForQuery messages in the response. Null if it depends on errors: the database ignores a Sync
@@ -38,10 +38,10 @@ internal sealed record Pipeline(params Message[] Messages)
     {
         get
         {
-            foreach (var cuts in Shrinker.WithoutOne(SplitPoints))
+            foreach (var splitPoints in Shrinker.WithoutOne(SplitPoints))
                 yield return this with
                 {
-                    SplitPoints = cuts,
+                    SplitPoints = splitPoints,
                 };
 
             foreach (var rest in Messages.Length > 1 ? Shrinker.WithoutOne(Messages) : [])
@@ -50,7 +50,7 @@ internal sealed record Pipeline(params Message[] Messages)
                     Messages = rest,
                 };
 
-            foreach (var changed in Shrinker.WithOneSimpler(Messages, message => message.Simplifications))
+            foreach (var changed in Shrinker.WithOneSimplified(Messages, message => message.Simplifications))
                 yield return this with
                 {
                     Messages = changed,
@@ -63,14 +63,14 @@ internal sealed record Pipeline(params Message[] Messages)
     internal byte[] ToBytes()
     {
         ArrayBufferWriter<byte> output = new();
-        foreach (var part in WithRequiredMessages().SelectMany(message => message.Parts))
+        foreach (var part in WithRequiredMessages().SelectMany(message => message.Writers))
             part(output);
 
         return output.WrittenSpan.ToArray();
     }
 
     internal int[] GetSplitOffsets(int length) =>
-        [.. SplitPoints.Select(cut => 1 + (cut % (length - 1))).Distinct().Order()];
+        [.. SplitPoints.Select(splitPoint => 1 + (splitPoint % (length - 1))).Distinct().Order()];
 
     public override string ToString() =>
         string.Join("  »  ", WithRequiredMessages())
@@ -98,7 +98,7 @@ internal sealed record Pipeline(params Message[] Messages)
             yield return message;
             if (message is Message.Query { MayDeallocateSilently: true })
             {
-                // The manual lists that this client may keep its protocol-level statements.
+                // The client may keep its protocol-level statements here (a documented limit), so they are closed.
                 foreach (var name in SequenceGrammar.StatementNames)
                     yield return new Message.Close(name);
 
@@ -106,7 +106,7 @@ internal sealed record Pipeline(params Message[] Messages)
             }
 
             isInBatch = message is not Message.Sync && (isInBatch || message is not Message.Query);
-            if (isInBatch && message.Statements.Any(statement => statement.Resets || statement.CopyData is not null))
+            if (isInBatch && message.Statements.Any(statement => statement.MayReset || statement.CopyData is not null))
             {
                 yield return new Message.Sync();
                 isInBatch = false;

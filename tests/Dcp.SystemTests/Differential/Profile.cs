@@ -2,38 +2,44 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Differential;
 
-/// <summary>A configuration of dcp and the database that sends requests along another path.</summary>
+/// <summary>A configuration of dcp and the database. Each profile exercises different code paths.</summary>
 internal sealed record Profile(string Name)
 {
-    private const string RoundRobin = "server_round_robin";
+    private const string RoundRobinSetting = "server_round_robin";
 
-    /// <summary>On PostgreSQL. Most take their server connections in turn, so that every transaction moves.</summary>
+    /// <summary>
+    /// The profiles for PostgreSQL. Most use round robin, so that every transaction gets another server.
+    /// </summary>
     internal static Profile[] All { get; } =
     [
-        new("default") { Settings = [(PoolerConfig.Reactors, "3")], AlwaysSwitchesServer = false },
+        new("default") { Settings = [(PoolerConfig.ReactorsSetting, "3")], AlwaysSwitchesServer = false },
         new("moves"),
-        new("defaults") { Setup = Schema.Defaults },
-        new("retries") { Entry = "retry_transactions=1", Settings = [("retry_serialization", "1")] },
+        new("defaults") { SetupSql = Schema.Defaults },
+        new("retries") { EntryOptions = "retry_transactions=1", Settings = [("retry_serialization", "1")] },
         new("reset-query")
         {
             Settings = [("server_reset_query", "SELECT pg_advisory_unlock_all()"), ("server_reset_query_always", "1")],
-            Setup = Schema.DefaultRole,
+            SetupSql = Schema.DefaultRole,
         },
-        new("superuser") { User = Users.Admin, Settings = [(PoolerConfig.AuditDelay, "0")] },
-        new("clean-always") { Settings = [("server_clean_always", "1")], Setup = Schema.Defaults + Schema.DefaultRole },
-        new("reads") { Entry = "reads=statement check_user=postgres retry_transactions=1", HasStandby = true },
-        new("pin") { Settings = [("transaction_state", "pin")], Setup = Schema.Defaults },
-        new("session") { Settings = [("pool_mode", "session")], Setup = Schema.Defaults },
-        new("login-trigger") { Setup = Schema.LoginTrigger, MinVersion = 17 },
+        new("superuser") { User = Users.Admin, Settings = [(PoolerConfig.AuditDelaySetting, "0")] },
+        new("clean-always")
+        {
+            Settings = [("server_clean_always", "1")],
+            SetupSql = Schema.Defaults + Schema.DefaultRole,
+        },
+        new("reads") { EntryOptions = "reads=statement check_user=postgres retry_transactions=1", HasStandby = true },
+        new("pin") { Settings = [("transaction_state", "pin")], SetupSql = Schema.Defaults },
+        new("session") { Settings = [("pool_mode", "session")], SetupSql = Schema.Defaults },
+        new("login-trigger") { SetupSql = Schema.LoginTrigger, MinVersion = 17 },
     ];
 
     /// <summary>Further keys of the database entry.</summary>
-    internal string Entry { get; init; } = "";
+    internal string EntryOptions { get; init; } = "";
 
     internal (string Name, string Value)[] Settings { get; init; } = [];
 
     /// <summary>SQL to run in each database, with <c>{0}</c> for its name.</summary>
-    internal string Setup { get; init; } = "";
+    internal string SetupSql { get; init; } = "";
 
     internal string User { get; init; } = Users.Trust;
 
@@ -48,12 +54,12 @@ internal sealed record Profile(string Name)
     internal int Version { get; init; }
 
     /// <summary>The version of the fake that both connections go through. Null for PostgreSQL.</summary>
-    internal string? Cockroach { get; init; }
+    internal string? CockroachVersion { get; init; }
 
-    internal bool HasLoginTrigger => Setup == Schema.LoginTrigger;
+    internal bool HasLoginTrigger => SetupSql == Schema.LoginTrigger;
 
     internal bool IsSessionPooling => Settings.Contains(("pool_mode", "session"));
 
     internal IEnumerable<(string Name, string Value)> AllSettings =>
-        AlwaysSwitchesServer ? Settings.Append((RoundRobin, "1")) : Settings;
+        AlwaysSwitchesServer ? Settings.Append((RoundRobinSetting, "1")) : Settings;
 }

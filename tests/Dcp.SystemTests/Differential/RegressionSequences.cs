@@ -84,11 +84,11 @@ internal static class RegressionSequences
     private static IEnumerable<Step[]> SessionPooling() =>
         [
             [
-                .. Sequence.Clients.Select(client => new Step.SendPipelines(
+                .. Sequence.ClientLetters.Select(client => new Step.SendPipelines(
                     client,
                     Pipeline.Query("create temp table item as select 1; discard temp")
                 )),
-                .. Sequence.Clients.Select(client => new Step.Disconnect(client)),
+                .. Sequence.ClientLetters.Select(client => new Step.Disconnect(client)),
                 Connect(Setting.TempBuffers),
                 Send("show temp_buffers"),
             ],

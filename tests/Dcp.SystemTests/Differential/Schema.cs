@@ -20,7 +20,7 @@ internal static class Schema
     internal const string RestartSequence = "select setval('public.orders_id_seq', 1);";
 
     /// <summary>Undoes the setup of any profile, which is much quicker than creating the databases again.</summary>
-    internal const string Reset = $$"""
+    internal const string ResetSql = $$"""
         alter database {0} reset all;
         alter role {{Users.Trust}} in database {0} reset all;
         drop event trigger if exists at_login;
@@ -77,19 +77,19 @@ internal static class Schema
         grant all on all sequences in schema public to public;
         """;
 
-    internal static string Sql { get; } = Objects + string.Concat(Setting.All.Select(Routines));
+    internal static string Sql { get; } = Objects + string.Concat(Setting.All.Select(FormatRoutines));
 
-    private static string Routines(Setting setting)
+    private static string FormatRoutines(Setting setting)
     {
-        var (name, id, first) = (setting.Name, setting.Id, Text.Literal(setting.Values[0]));
+        var (name, id, firstValue) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(setting.Values[0]));
         return $"""
             create function set_{id}(value text) returns text language sql
                 as $$ select set_config('{name}', value, false) $$;
             create function reset_{id}() returns void language plpgsql
-                as $$ begin set {name} = {first}; reset {name}; end $$;
+                as $$ begin set {name} = {firstValue}; reset {name}; end $$;
             create function try_{id}(value text) returns void language plpgsql
                 as $$ begin perform set_config('{name}', value, false); raise 'no'; exception when others then end $$;
-            create function within_{id}(value text) returns text language sql set {name} = {first}
+            create function within_{id}(value text) returns text language sql set {name} = {firstValue}
                 as $$ select set_config('{name}', value, false) $$;
             create procedure commit_{id}(value text) language plpgsql
                 as $$ begin perform set_config('{name}', value, false); commit; raise 'after the commit'; end $$;

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Differential;
 internal sealed record Sequence(Step[] Steps, string StateQuery, bool NeedsNewSessions)
 {
     /// <summary>The letters of the clients. The pool has a server connection for each, so none has to wait.</summary>
-    internal const string Clients = "ABC";
+    internal const string ClientLetters = "ABC";
 
     /// <summary>A function may set a custom setting locally, which does not define it on other connections.</summary>
     internal bool CallsFunctions { get; init; }
@@ -17,6 +17,6 @@ internal sealed record Sequence(Step[] Steps, string StateQuery, bool NeedsNewSe
     internal Sequence Concat(Sequence next) =>
         next with
         {
-            Steps = [.. Steps, .. Clients.Select(client => new Step.Disconnect(client)), .. next.Steps],
+            Steps = [.. Steps, .. ClientLetters.Select(client => new Step.Disconnect(client)), .. next.Steps],
         };
 }

@@ -16,7 +16,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     private FakeCluster? _cockroach;
     private PoolerProcess _pooler = null!;
     private BlockingClient _console = null!;
-    private int _entries;
+    private int _entryCount;
     private bool _hasHung;
 
     internal DirectConnections Direct { get; private set; } = null!;
@@ -25,7 +25,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     internal bool IsCockroach => _cockroach is not null;
 
-    private string Entry => $"app{_entries}";
+    private string EntryName => $"app{_entryCount}";
 
     private IPEndPoint ServerAddress => new(IPAddress.Loopback, server.Port);
 
@@ -36,22 +36,22 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         foreach (var database in (string[])[PooledDatabase, DirectDatabase])
         {
             _admins.Add(new BlockingClient(ServerAddress, database, Users.Admin));
-            _admins[^1].Execute(SubstituteDatabase(Schema.Reset + profile.Setup, database));
+            _admins[^1].Execute(SubstituteDatabase(Schema.ResetSql + profile.SetupSql, database));
         }
 
         if (profile.HasStandby)
         {
             _standby = await server.StartStandbyAsync();
 
-            // The operator's changes return once the standby has them.
+            // An admin statement returns only after the standby has applied it.
             _admins.ForEach(admin => admin.Execute("set synchronous_commit = remote_apply"));
         }
 
-        if (profile.Cockroach is { } version)
-            _cockroach = new FakeCluster(server.Port, new FakeClusterOptions { Nodes = 1, Version = version });
+        if (profile.CockroachVersion is { } version)
+            _cockroach = new FakeCluster(server.Port, new FakeClusterOptions { NodeCount = 1, Version = version });
 
         Direct = new DirectConnections(_cockroach?.Address ?? ServerAddress, DirectDatabase, profile.User);
-        _config.Settings[PoolerConfig.Reactors] = "1";
+        _config.Settings[PoolerConfig.ReactorsSetting] = "1";
         _config.Settings["ignore_startup_parameters"] = "";
         _config.Settings["log_connections"] = _config.Settings["log_disconnections"] = "0";
         foreach (var (name, value) in profile.AllSettings)
@@ -60,8 +60,8 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         AddEntry();
         _pooler = await DcpProcess.StartAsync(_config);
 
-        // The test reports them with its differences.
-        _pooler.ExpectsFindings = true;
+        // The test reports audit findings together with its differences.
+        _pooler.ExpectsAuditFindings = true;
         _console = new BlockingClient(PoolerAddress, "pgbouncer", Users.Admin);
         FillPool();
     }
@@ -91,7 +91,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     internal BlockingClient ConnectPooled(params KeyValuePair<string, string>[] startup)
     {
-        BlockingClient client = new(PoolerAddress, Entry, profile.User, startup);
+        BlockingClient client = new(PoolerAddress, EntryName, profile.User, startup);
 
         // The test has failed already, and shrinking would wait many more times.
         if (_hasHung)
@@ -105,7 +105,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     internal void Reconnect() => _console.Execute("RECONNECT");
 
-    internal void Administer(string sql, bool affectsLogin)
+    internal void RunAdminSql(string sql, bool affectsLogin)
     {
         _admins[0].Execute(SubstituteDatabase(sql, PooledDatabase));
 
@@ -136,12 +136,12 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     private void AddEntry()
     {
         var hosts = _standby is null
-            ? _cockroach?.Entry ?? $"host=127.0.0.1 port={server.Port}"
+            ? _cockroach?.EntryOptions ?? $"host=127.0.0.1 port={server.Port}"
             : $"host=127.0.0.1,127.0.0.1 port={server.Port},{_standby.Port} target_session_attrs=primary";
-        _entries++;
+        _entryCount++;
         _config.Databases.Clear();
-        _config.Databases[Entry] =
-            $"{hosts} dbname={PooledDatabase} pool_size={Sequence.Clients.Length} {profile.Entry}";
+        _config.Databases[EntryName] =
+            $"{hosts} dbname={PooledDatabase} pool_size={Sequence.ClientLetters.Length} {profile.EntryOptions}";
     }
 
     /// <summary>Opens all server connections, so that there are some to move between.</summary>
@@ -149,7 +149,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     {
         List<BlockingClient> clients =
         [
-            .. Sequence.Clients.Select(_ => new BlockingClient(PoolerAddress, Entry, profile.User)),
+            .. Sequence.ClientLetters.Select(_ => new BlockingClient(PoolerAddress, EntryName, profile.User)),
         ];
         clients.ForEach(client => client.Execute("begin; select 1"));
         clients.ForEach(client => client.Execute("commit"));

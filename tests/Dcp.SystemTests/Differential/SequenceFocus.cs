@@ -16,9 +16,9 @@ internal enum Features
     SqlPrepare = 1 << 6,
     NamedStatements = 1 << 7,
     Pipelines = 1 << 8,
-    Cuts = 1 << 9,
+    SplitMessages = 1 << 9,
     Startup = 1 << 10,
-    Pins = 1 << 11,
+    Pinning = 1 << 11,
     SchemaChanges = 1 << 12,
     Conflicts = 1 << 13,
     Constants = 1 << 14,
@@ -35,7 +35,7 @@ internal enum Features
 /// </summary>
 internal sealed record SequenceFocus(Setting[] Settings, Features Features)
 {
-    private static readonly Features[] s_common =
+    private static readonly Features[] s_commonFeatures =
     [
         Features.Transactions,
         Features.Errors,
@@ -46,61 +46,73 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
         Features.SqlPrepare,
         Features.NamedStatements,
         Features.Pipelines,
-        Features.Cuts,
+        Features.SplitMessages,
         Features.Startup,
     ];
 
     internal bool NeedsNewSessions =>
-        Has(Features.Reconnects | Features.Administration)
+        HasAny(Features.Reconnects | Features.Administration)
         || Settings.Contains(Setting.TempBuffers)
         || Settings.Contains(Setting.Tracing);
 
-    /// <summary>The query for the theme's state.</summary>
+    /// <summary>The query for the state of the chosen settings and features.</summary>
     internal string StateQuery =>
         $"select {string.Join(", ", Settings.Select(setting => setting.ReadSql))}, current_user"
-        + (Has(Features.LoginTrigger) ? $", {Schema.LoginSettings}" : "")
-        + (Has(Features.SqlPrepare) ? ", array(select name from pg_prepared_statements where from_sql order by 1)" : "")
+        + (HasAny(Features.LoginTrigger) ? $", {Schema.LoginSettings}" : "")
         + (
-            Has(Features.Pins)
+            HasAny(Features.SqlPrepare)
+                ? ", array(select name from pg_prepared_statements where from_sql order by 1)"
+                : ""
+        )
+        + (
+            HasAny(Features.Pinning)
                 ? ", to_regclass('pg_temp.item') is null, array(select name from pg_cursors where is_holdable)"
                 : ""
         );
 
     internal static SequenceFocus Choose(Random random, Profile profile)
     {
-        var features = s_common.Where(_ => random.Next(2) == 0).Aggregate(Features.None, (all, one) => all | one);
-        Setting[] choice = [.. Setting.Common.Where(setting => profile.Cockroach is null || setting.IsInCockroach)];
+        var features = s_commonFeatures
+            .Where(_ => random.Next(2) == 0)
+            .Aggregate(Features.None, (all, one) => all | one);
+        Setting[] candidates =
+        [
+            .. Setting.Common.Where(setting => profile.CockroachVersion is null || setting.IsInCockroach),
+        ];
         Setting[] settings =
         [
-            .. random.GetItems([.. choice, Setting.Tenant, Setting.SearchPath], random.Next(1, 4)).Distinct(),
+            .. random.GetItems([.. candidates, Setting.Tenant, Setting.SearchPath], random.Next(1, 4)).Distinct(),
         ];
 
         // Through dcp, RESET ALL restores the settings of a login trigger. PostgreSQL loses them.
-        SequenceFocus theme = new(
+        SequenceFocus focus = new(
             settings,
             profile.HasLoginTrigger ? (features & ~Features.Resets) | Features.LoginTrigger : features
         );
-        return profile.Cockroach is null ? theme.ForPostgres(random, profile) : theme.ForCockroach(random);
+        return profile.CockroachVersion is null ? focus.ForPostgres(random, profile) : focus.ForCockroach(random);
     }
 
     /// <summary>Checks for any of the features.</summary>
-    internal bool Has(Features features) => (Features & features) != 0;
+    internal bool HasAny(Features features) => (Features & features) != 0;
 
     private SequenceFocus ForPostgres(Random random, Profile profile) =>
         random.Next(100) switch
         {
             // dcp rejects advisory locks and WITH HOLD cursors in a read-only transaction on a standby.
             < 12 when profile.HasStandby && Settings.Contains(Setting.ReadOnly) => this,
-            < 12 => With(Features.Pins),
+            < 12 => With(Features.Pinning),
             < 15 => With(Features.SchemaChanges),
             < 18 => With(Features.Conflicts),
             < 21 => With(Features.Reconnects),
-            < 23 => new([Setting.Role, Setting.Granted], Features | Features.Administration | Features.Startup),
+            < 23 => new([Setting.Role, Setting.Revocable], Features | Features.Administration | Features.Startup),
             < 24 => new([Setting.ReadOnly, Setting.Tenant], Features | Features.Administration),
             < 30 => new([Setting.Role, Setting.Privileged], Features),
 
             // A transaction that has begun cannot move to a server connection that never had a temporary table.
-            < 31 => new([Setting.TempBuffers], Features & (Features.Startup | Features.Resets | Features.Cuts)),
+            < 31 => new(
+                [Setting.TempBuffers],
+                Features & (Features.Startup | Features.Resets | Features.SplitMessages)
+            ),
 
             // PostgreSQL reads a statement's constants again when search_path or the catalog changes.
             < 37 => new([Setting.TimeZone, Setting.DateStyle], Features | Features.Constants | Features.SqlPrepare),
@@ -123,17 +135,17 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
     /// <summary>The fake imitates neither COPY nor procedures.</summary>
     private SequenceFocus ForCockroach(Random random)
     {
-        var theme = this with { Features = Features & ~(Features.Copy | Features.Procedures) };
+        var focus = this with { Features = Features & ~(Features.Copy | Features.Procedures) };
         return random.Next(100) switch
         {
-            < 20 => theme.With(Features.SchemaChanges | Features.Transactions),
-            < 25 => theme.With(Features.Conflicts),
-            < 30 => theme with
+            < 20 => focus.With(Features.SchemaChanges | Features.Transactions),
+            < 25 => focus.With(Features.Conflicts),
+            < 30 => focus with
             {
                 Settings = [Setting.Tracing],
-                Features = theme.Features & ~(Features.Functions | Features.Startup),
+                Features = focus.Features & ~(Features.Functions | Features.Startup),
             },
-            _ => theme,
+            _ => focus,
         };
     }
 

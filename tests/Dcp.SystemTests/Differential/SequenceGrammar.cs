@@ -9,11 +9,13 @@ internal sealed partial class SequenceGrammar
     /// <summary>The name of a prepared RESET, which must end its batch whenever it runs.</summary>
     private const string ResetName = "r";
 
-    /// <summary>The name of any other statement that is no query. Its SQL EXECUTE can end the session.</summary>
+    /// <summary>
+    /// The name of any other statement that is no query. An SQL EXECUTE of such a statement can end the session.
+    /// </summary>
     private const string UtilityName = "u";
 
     /// <summary>Lists the statements of dcp and of other clients, which no client may see.</summary>
-    private const string OtherStatements = "select name from pg_prepared_statements where length(name) > 2";
+    private const string ForeignStatementsSql = "select name from pg_prepared_statements where length(name) > 2";
 
     internal static readonly string[] StatementNames = ["s1", "s2", ResetName, UtilityName];
 
@@ -25,8 +27,8 @@ internal sealed partial class SequenceGrammar
             "drop role loader; alter role former rename to loader"
         ),
         new(
-            $"revoke set on parameter {Setting.Granted.Name} from {Users.Trust}",
-            $"grant set on parameter {Setting.Granted.Name} to {Users.Trust}"
+            $"revoke set on parameter {Setting.Revocable.Name} from {Users.Trust}",
+            $"grant set on parameter {Setting.Revocable.Name} to {Users.Trust}"
         ),
     ];
 
@@ -38,9 +40,9 @@ internal sealed partial class SequenceGrammar
 
     private readonly Random _random;
     private readonly Profile _profile;
-    private readonly SequenceFocus _theme;
-    private readonly StatementGrammar _statements;
-    private readonly Dictionary<(char Client, string Name), Statement> _parsed = [];
+    private readonly SequenceFocus _focus;
+    private readonly StatementGrammar _statementGrammar;
+    private readonly Dictionary<(char Client, string Name), Statement> _parsedStatements = [];
 
     /// <summary>The clients that have prepared a statement on the table that a temporary one would hide.</summary>
     private readonly HashSet<char> _havePreparedItem = [];
@@ -52,35 +54,35 @@ internal sealed partial class SequenceGrammar
     {
         _random = new Random(seed);
         _profile = profile;
-        _theme = SequenceFocus.Choose(_random, profile);
-        _statements = new StatementGrammar(_random, _theme, profile);
+        _focus = SequenceFocus.Choose(_random, profile);
+        _statementGrammar = new StatementGrammar(_random, _focus, profile);
     }
 
     internal static Sequence Generate(int seed, Profile profile) => new SequenceGrammar(seed, profile).Generate();
 
     private Sequence Generate()
     {
-        var clients = Sequence.Clients[.._random.Next(2, Sequence.Clients.Length + 1)];
+        var clients = Sequence.ClientLetters[.._random.Next(2, Sequence.ClientLetters.Length + 1)];
         List<Step> steps = [.. GenerateSteps(clients)];
-        if (_theme.Has(Features.Administration))
+        if (_focus.HasAny(Features.Administration))
         {
             // A default role is checked when a server connection logs in, and not for each client.
-            var hasDefaultRole = _profile.Setup.Contains(Schema.DefaultRole, StringComparison.Ordinal);
+            var hasDefaultRole = _profile.SetupSql.Contains(Schema.DefaultRole, StringComparison.Ordinal);
             var revocations = hasDefaultRole ? s_revocations[1..] : s_revocations;
-            steps.Add(_theme.Settings.Contains(Setting.Role) ? Pick(revocations) : s_writeFreeze);
+            steps.Add(_focus.Settings.Contains(Setting.Role) ? Pick(revocations) : s_writeFreeze);
             steps.AddRange(GenerateSteps(clients));
         }
 
-        return new Sequence([.. steps], _theme.StateQuery, _theme.NeedsNewSessions || _profile.HasLoginTrigger)
+        return new Sequence([.. steps], _focus.StateQuery, _focus.NeedsNewSessions || _profile.HasLoginTrigger)
         {
-            CallsFunctions = _theme.Has(Features.Functions),
+            CallsFunctions = _focus.HasAny(Features.Functions),
         };
     }
 
     private IEnumerable<Step> GenerateSteps(string clients)
     {
         foreach (var letter in clients)
-            yield return Connect(letter);
+            yield return NextConnect(letter);
 
         var client = clients[0];
         for (var left = _random.Next(8, 24); left > 0; left--)
@@ -88,11 +90,11 @@ internal sealed partial class SequenceGrammar
             client = _random.Next(3) == 0 ? clients[_random.Next(clients.Length)] : client;
             yield return _random.Next(40) switch
             {
-                0 => Connect(client),
-                < 5 when _theme.Has(Features.Reconnects) => new Step.Reconnect(),
-                < 14 when _theme.Has(Features.Sequences) => LastValue(client),
-                38 => new Step.SendPipelines(client, Pipeline.Query(OtherStatements)),
-                39 when _statements.NextRead() is var read => new Step.SendPipelines(
+                0 => NextConnect(client),
+                < 5 when _focus.HasAny(Features.Reconnects) => new Step.Reconnect(),
+                < 14 when _focus.HasAny(Features.Sequences) => NextLastValueStep(client),
+                38 => new Step.SendPipelines(client, Pipeline.Query(ForeignStatementsSql)),
+                39 when _statementGrammar.NextRead() is var read => new Step.SendPipelines(
                     client,
                     new Pipeline(new Message.Parse("", read), new Message.Describe("")),
                     new Pipeline(new Message.Execute("", read))
@@ -103,13 +105,13 @@ internal sealed partial class SequenceGrammar
     }
 
     /// <summary>One startup parameter, or a fixed set, so that few direct connections serve all sequences.</summary>
-    private Step.Connect Connect(char client)
+    private Step.Connect NextConnect(char client)
     {
-        var setting = Pick(_theme.Settings);
+        var setting = Pick(_focus.Settings);
 
         // A client is disconnected if its session user may not take the role that a RESET restores.
         var isOfUser = setting == Setting.SessionUser || setting == Setting.Role;
-        if (!_theme.Has(Features.Startup) || (isOfUser && _theme.Settings.Contains(Setting.SessionUser)))
+        if (!_focus.HasAny(Features.Startup) || (isOfUser && _focus.Settings.Contains(Setting.SessionUser)))
             return new(client);
 
         return _random.Next(6) switch
@@ -118,7 +120,7 @@ internal sealed partial class SequenceGrammar
             2 => new(client, setting.AsParameter),
             3 => new(
                 client,
-                Setting.Application.AsParameter,
+                Setting.ApplicationName.AsParameter,
                 Setting.TimeZone.AsParameter,
                 new("options", $"{Setting.Tenant.AsOption} {Setting.SearchPath.AsOption}")
             ),
@@ -130,11 +132,11 @@ internal sealed partial class SequenceGrammar
     /// The manual promises a value directly after the INSERT. Later it allows an error, and after another write a wrong
     /// value.
     /// </summary>
-    private Step.SendPipelines LastValue(char client)
+    private Step.SendPipelines NextLastValueStep(char client)
     {
         Statement read = Pick("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
         return !_mayHaveWritten.Remove(client) && _random.Next(3) == 0
-            ? new(client, new Pipeline(AsSingleMessage(read)) { AllowedError = "55000" })
+            ? new(client, new Pipeline(AsSingleMessage(read)) { AllowedSqlState = "55000" })
             : new(
                 client,
                 new Pipeline(AsSingleMessage("insert into public.orders default values")),
@@ -144,7 +146,7 @@ internal sealed partial class SequenceGrammar
 
     private Pipeline NextPipeline(char client)
     {
-        var count = _theme.Has(Features.Pipelines) && _random.Next(2) == 0 ? _random.Next(2, 5) : 1;
+        var count = _focus.HasAny(Features.Pipelines) && _random.Next(2) == 0 ? _random.Next(2, 5) : 1;
         List<Message> messages = [];
         for (var i = 0; i < count; i++)
         {
@@ -153,15 +155,17 @@ internal sealed partial class SequenceGrammar
                 messages.Add(_random.Next(4) > 0 ? new Message.Sync() : new Message.Flush());
 
             messages.Add(
-                count > 1 && message is Message.Query query && _profile.Cockroach is null ? InBatch(query) : message
+                count > 1 && message is Message.Query query && _profile.CockroachVersion is null
+                    ? NextBatchVariant(query)
+                    : message
             );
         }
 
-        var cuts = _theme.Has(Features.Cuts) ? _random.Next(3) : 0;
+        var splitCount = _focus.HasAny(Features.SplitMessages) ? _random.Next(3) : 0;
         return new([.. messages])
         {
             // Many positions near the start, where the headers and names are.
-            SplitPoints = [.. Enumerable.Range(0, cuts).Select(_ => _random.Next(Pick(12, 100_000)))],
+            SplitPoints = [.. Enumerable.Range(0, splitCount).Select(_ => _random.Next(Pick(12, 100_000)))],
         };
     }
 
@@ -185,7 +189,7 @@ internal sealed partial class SequenceGrammar
             _havePreparedItem.Add(client);
 
         var creates = texts.Any(sql => sql.StartsWith("create temp", StringComparison.Ordinal));
-        return creates && _havePreparedItem.Contains(client) ? AsSingleMessage(_statements.NextRead()) : message;
+        return creates && _havePreparedItem.Contains(client) ? AsSingleMessage(_statementGrammar.NextRead()) : message;
     }
 
     [GeneratedRegex(@"^(call|do|copy|insert|execute|select public)\b")]
@@ -195,29 +199,32 @@ internal sealed partial class SequenceGrammar
     private static partial Regex PreparesItem();
 
     /// <summary>If PostgreSQL 18 runs a Query inside a batch, the next one fails with an internal error.</summary>
-    private Message InBatch(Message.Query query) =>
+    private Message NextBatchVariant(Message.Query query) =>
         _random.Next(8) switch
         {
-            0 => new Message.SkippedQuery(query.All[0].Sql),
-            1 or 2 when _profile.Version < 18 && !query.All.Any(one => one.Resets) => query with { JoinsBatch = true },
+            0 => new Message.SkippedQuery(query.AllStatements[0].Sql),
+            1 or 2 when _profile.Version < 18 && !query.AllStatements.Any(one => one.MayReset) => query with
+            {
+                JoinsBatch = true,
+            },
             _ => query,
         };
 
     private Message NextMessage(char client)
     {
-        if (_theme.Has(Features.NamedStatements) && _random.Next(5) < 2)
+        if (_focus.HasAny(Features.NamedStatements) && _random.Next(5) < 2)
             return NextNamedMessage(client);
 
-        if (!_theme.Has(Features.Pipelines) || _random.Next(4) > 0)
-            return AsSingleMessage(_statements.Next());
+        if (!_focus.HasAny(Features.Pipelines) || _random.Next(4) > 0)
+            return AsSingleMessage(_statementGrammar.Next());
 
-        var statements = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statements.Next());
-        Statement[] all = [.. statements.Select(one => one.Values.Length == 0 ? one : _statements.NextRead())];
+        var statements = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statementGrammar.Next());
+        Statement[] all = [.. statements.Select(one => one.Values.Length == 0 ? one : _statementGrammar.NextRead())];
 
         // The rest of the Query would see the database's value in place of a startup parameter.
-        var isPrivileged = _theme.Settings.Contains(Setting.Granted) || _theme.Settings.Contains(Setting.Privileged);
-        var reset = Array.FindIndex(all, one => one.ResetsInFunction || (one.Resets && isPrivileged));
-        return new Message.Query(reset < 0 ? all : all[..(reset + 1)]);
+        var isPrivileged = _focus.Settings.Contains(Setting.Revocable) || _focus.Settings.Contains(Setting.Privileged);
+        var resetIndex = Array.FindIndex(all, one => one.ResetsInFunction || (one.MayReset && isPrivileged));
+        return new Message.Query(resetIndex < 0 ? all : all[..(resetIndex + 1)]);
     }
 
     private Message AsSingleMessage(Statement statement) =>
@@ -227,29 +234,31 @@ internal sealed partial class SequenceGrammar
 
     private Message NextNamedMessage(char client)
     {
-        var name = _statements.StatementName();
-        if (Pick(name, ResetName, UtilityName) is var other && _parsed.ContainsKey((client, other)))
+        var name = _statementGrammar.NextStatementName();
+        if (Pick(name, ResetName, UtilityName) is var other && _parsedStatements.ContainsKey((client, other)))
             name = other;
 
-        if (_parsed.TryGetValue((client, name), out var known) && _random.Next(8) is > 0 and var roll)
+        if (_parsedStatements.TryGetValue((client, name), out var known) && _random.Next(8) is > 0 and var roll)
         {
             // Only queries are described: the others may be parsed again, or not at all in a failed transaction.
             if (roll > 2 || (roll == 1 && name is ResetName or UtilityName))
                 return new Message.Execute(name, known);
 
-            return roll == 2 && _parsed.Remove((client, name)) ? new Message.Close(name) : new Message.Describe(name);
+            return roll == 2 && _parsedStatements.Remove((client, name))
+                ? new Message.Close(name)
+                : new Message.Describe(name);
         }
 
-        var statement = _random.Next(2) == 0 ? _statements.NextRead() : _statements.Next();
-        var deallocatesShared = _theme.Has(Features.SharedNames) && statement.Sql.Split(' ')[0] == "deallocate";
+        var statement = _random.Next(2) == 0 ? _statementGrammar.NextRead() : _statementGrammar.Next();
+        var deallocatesShared = _focus.HasAny(Features.SharedNames) && statement.Sql.Split(' ')[0] == "deallocate";
         if (statement.CopyData is not null || deallocatesShared)
             return new Message.Run("", statement);
 
         name =
-            statement.Resets ? ResetName
-            : statement.Sql.Split(' ')[0] == "select" ? _statements.StatementName()
+            statement.MayReset ? ResetName
+            : statement.Sql.Split(' ')[0] == "select" ? _statementGrammar.NextStatementName()
             : UtilityName;
-        _parsed.TryAdd((client, name), statement);
+        _parsedStatements.TryAdd((client, name), statement);
         return _random.Next(2) == 0 ? new Message.Parse(name, statement) : new Message.Run(name, statement);
     }
 

@@ -5,9 +5,9 @@ namespace Dcp.SystemTests.Differential;
 /// <summary>Runs one sequence. Each client has two connections, one direct and one through dcp.</summary>
 internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequence) : IDisposable
 {
-    private readonly Dictionary<char, Pair> _clients = [];
+    private readonly Dictionary<char, ConnectionPair> _clients = [];
     private readonly List<Step> _completedSteps = [];
-    private readonly Stack<Step.Administer> _changes = [];
+    private readonly Stack<Step.Administer> _adminChanges = [];
 
     /// <summary>Returns the first difference, or null.</summary>
     internal Difference? Run() =>
@@ -16,11 +16,13 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     public void Dispose()
     {
         DisconnectAll();
-        foreach (var change in _changes)
-            environment.Administer(change.Undo, change.AffectsLogin);
+        foreach (var change in _adminChanges)
+            environment.RunAdminSql(change.UndoSql, change.AffectsLogin);
     }
 
-    /// <summary>Every client looks at its state, and then a new client looks at each server connection.</summary>
+    /// <summary>
+    /// Returns steps in which every client reads its state, and a new client reads that of each server.
+    /// </summary>
     private IEnumerable<Step> GetFinalSteps()
     {
         var stateQuery = Pipeline.Query(sequence.StateQuery);
@@ -29,18 +31,18 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             if (pair.Direct.IsInTransaction)
                 yield return new Step.SendPipelines(client, Pipeline.Query("commit"));
 
-            // The second one runs on another server connection.
+            // The second query runs on another server connection.
             yield return new Step.SendPipelines(client, stateQuery);
             yield return new Step.SendPipelines(client, stateQuery);
         }
 
-        yield return new Step.Connect(Sequence.Clients[0]);
-        foreach (var _ in Sequence.Clients)
-            yield return new Step.SendPipelines(Sequence.Clients[0], stateQuery);
+        yield return new Step.Connect(Sequence.ClientLetters[0]);
+        foreach (var _ in Sequence.ClientLetters)
+            yield return new Step.SendPipelines(Sequence.ClientLetters[0], stateQuery);
 
-        foreach (var _ in Sequence.Clients)
+        foreach (var _ in Sequence.ClientLetters)
             yield return new Step.SendPipelines(
-                Sequence.Clients[0],
+                Sequence.ClientLetters[0],
                 Pipeline.Query("select name from pg_prepared_statements")
             );
     }
@@ -65,8 +67,8 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
                 break;
             case Step.Administer change:
                 DisconnectAll();
-                _changes.Push(change);
-                environment.Administer(change.Sql, change.AffectsLogin);
+                _adminChanges.Push(change);
+                environment.RunAdminSql(change.Sql, change.AffectsLogin);
                 break;
         }
 
@@ -77,7 +79,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     {
         Disconnect(client);
         var direct = sequence.NeedsNewSessions ? environment.Direct.Open(startup) : environment.Direct.Rent(startup);
-        var pair = _clients[client] = new Pair(direct, environment.ConnectPooled(startup), startup);
+        var pair = _clients[client] = new ConnectionPair(direct, environment.ConnectPooled(startup), startup);
         var difference = Compare(pair, direct.LoginResponse, pair.Pooled.LoginResponse);
         if (!direct.IsOpen)
             Disconnect(client);
@@ -99,16 +101,16 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             Assert.Fail($"The direct connection has ended:\n{CreateDifference(expected, [])}");
 
         var sent = 0;
-        foreach (var cut in pipeline.GetSplitOffsets(bytes.Length))
+        foreach (var splitOffset in pipeline.GetSplitOffsets(bytes.Length))
         {
-            pair.Pooled.Send(bytes.AsSpan(sent..cut));
+            pair.Pooled.Send(bytes.AsSpan(sent..splitOffset));
             environment.WaitForPoolerRead();
-            sent = cut;
+            sent = splitOffset;
         }
 
         pair.Pooled.Send(bytes.AsSpan(sent));
         var actual = pair.Pooled.Receive(expected.Count(line => line[0] == 'Z'));
-        var isAllowed = pipeline.AllowedError is { } state && actual.Exists(line => IsError(line, state));
+        var isAllowed = pipeline.AllowedSqlState is { } sqlState && actual.Exists(line => IsError(line, sqlState));
         if (!isAllowed)
             return Compare(pair, expected, actual);
 
@@ -119,7 +121,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         return null;
     }
 
-    private Difference? Compare(Pair pair, List<string> expected, List<string> actual)
+    private Difference? Compare(ConnectionPair pair, List<string> expected, List<string> actual)
     {
         // When a retry is given up, the client gets the error without the messages that led up to it.
         if (expected.Exists(line => IsError(line, "40001")))
@@ -161,10 +163,10 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         )
             return true;
 
-        var (expectedValue, actualValue) = (expected.Split('|'), actual.Split('|'));
-        return expectedValue.Length == actualValue.Length
-            && expectedValue
-                .Zip(actualValue)
+        var (expectedFields, actualFields) = (expected.Split('|'), actual.Split('|'));
+        return expectedFields.Length == actualFields.Length
+            && expectedFields
+                .Zip(actualFields)
                 .All(values =>
                     values.First == values.Second
                     || values is ("NULL", "")
@@ -172,15 +174,15 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
                 );
     }
 
-    private static bool IsError(string line, string state) =>
-        line[0] == 'E' && line.Contains($"|C{state}|", StringComparison.Ordinal);
+    private static bool IsError(string line, string sqlState) =>
+        line[0] == 'E' && line.Contains($"|C{sqlState}|", StringComparison.Ordinal);
 
     private Difference CreateDifference(List<string> expected, List<string> actual) =>
         new([.. _completedSteps], sequence.StateQuery, expected, actual);
 
     private void DisconnectAll()
     {
-        foreach (var client in Sequence.Clients)
+        foreach (var client in Sequence.ClientLetters)
             Disconnect(client);
     }
 
@@ -196,5 +198,9 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             environment.Direct.Return(pair.Direct, pair.Startup);
     }
 
-    private sealed record Pair(BlockingClient Direct, BlockingClient Pooled, KeyValuePair<string, string>[] Startup);
+    private sealed record ConnectionPair(
+        BlockingClient Direct,
+        BlockingClient Pooled,
+        KeyValuePair<string, string>[] Startup
+    );
 }

@@ -11,14 +11,14 @@ public sealed class SequenceServers : IAsyncDisposable
     /// <param name="version">Null for the system's PostgreSQL.</param>
     public async Task<PostgresServer> GetAsync(int? version)
     {
-        var programs = version is { } number ? PostgresVersions.GetProgramDirectory(number) : null;
-        if (_servers.TryGetValue(programs ?? "", out var server))
+        var programDirectory = version is { } number ? PostgresVersions.GetProgramDirectory(number) : null;
+        if (_servers.TryGetValue(programDirectory ?? "", out var server))
             return server;
 
-        _servers[programs ?? ""] = server = await PostgresServer.StartAsync(
+        _servers[programDirectory ?? ""] = server = await PostgresServer.StartAsync(
             new PostgresOptions
             {
-                Programs = programs,
+                ProgramDirectory = programDirectory,
                 Databases = [SequenceEnvironment.PooledDatabase, SequenceEnvironment.DirectDatabase],
                 Hba = PostgresOptions.HbaForStandbys,
                 Settings = new Dictionary<string, string>
@@ -37,8 +37,8 @@ public sealed class SequenceServers : IAsyncDisposable
         );
         foreach (var database in (string[])[SequenceEnvironment.PooledDatabase, SequenceEnvironment.DirectDatabase])
         {
-            await using var inside = await server.ConnectAsync(database, Users.Admin);
-            await inside.ExecuteAsync(Schema.Sql);
+            await using var connection = await server.ConnectAsync(database, Users.Admin);
+            await connection.ExecuteAsync(Schema.Sql);
         }
 
         return server;

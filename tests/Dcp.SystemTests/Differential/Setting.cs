@@ -27,7 +27,10 @@ internal sealed record Setting(string Name, params string[] Values)
         IsInCockroach = true,
     };
 
-    internal static readonly Setting Application = new("application_name", "shop", "it's", "") { IsInCockroach = true };
+    internal static readonly Setting ApplicationName = new("application_name", "shop", "it's", "")
+    {
+        IsInCockroach = true,
+    };
 
     internal static readonly Setting Role = new("role", "clerk", "loader", "none", "none", "stranger")
     {
@@ -41,21 +44,21 @@ internal sealed record Setting(string Name, params string[] Values)
 
     internal static readonly Setting WorkMem = new("work_mem", "1MB", "2048", "4MB", "nonsense");
 
-    /// <summary>The login may change it, until that is revoked.</summary>
-    internal static readonly Setting Granted = new("log_parameter_max_length", "100", "-1");
+    /// <summary>A setting that the login user may change until the privilege is revoked.</summary>
+    internal static readonly Setting Revocable = new("log_parameter_max_length", "100", "-1");
 
-    /// <summary>Only the role <c>loader</c> may change it.</summary>
+    /// <summary>A setting that only the role <c>loader</c> may change.</summary>
     internal static readonly Setting Privileged = new("session_replication_role", "replica", "origin");
 
-    /// <summary>A session that has used a temporary table cannot change it.</summary>
+    /// <summary>A setting that a session cannot change after it has used a temporary table.</summary>
     internal static readonly Setting TempBuffers = new("temp_buffers", "16MB", "32MB");
 
     internal static readonly Setting SessionUser = new("session_authorization", "clerk", "loader", "postgres");
 
-    /// <summary>CockroachDB's, which only SET changes.</summary>
+    /// <summary>A CockroachDB setting that only SET can change.</summary>
     internal static readonly Setting Tracing = new("tracing", "on", "off") { IsInCockroach = true };
 
-    /// <summary>Those that any sequence may combine.</summary>
+    /// <summary>The settings that any sequence may combine.</summary>
     internal static readonly Setting[] Common =
     [
         Tenant,
@@ -63,24 +66,24 @@ internal sealed record Setting(string Name, params string[] Values)
         TimeZone,
         DateStyle,
         SearchPath,
-        Application,
+        ApplicationName,
         Role,
         ReadOnly,
         WorkMem,
-        Granted,
+        Revocable,
         new("statement_timeout", "50s", "60000", "0") { IsInCockroach = true },
         new("default_transaction_isolation", "repeatable read", "read committed", "serializable"),
         new("client_encoding", "LATIN1", "UTF8", "unicode"),
         new("standard_conforming_strings", "off", "on"),
     ];
 
-    /// <summary>Those that have routines in the schema.</summary>
+    /// <summary>The settings that have routines in the schema.</summary>
     internal static readonly Setting[] All = [.. Common, Privileged, TempBuffers];
 
     internal bool IsInCockroach { get; init; }
 
     /// <summary>The name as part of a routine's name.</summary>
-    internal string Id => Name.Replace('.', '_');
+    internal string RoutineSuffix => Name.Replace('.', '_');
 
     internal string ReadSql => $"current_setting('{Name}', true)";
 

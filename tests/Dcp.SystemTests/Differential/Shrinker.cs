@@ -6,7 +6,7 @@ internal static class Shrinker
     /// <param name="run">Runs a sequence on a pool without history, and returns its difference, if any.</param>
     internal static async Task<Difference> ShrinkAsync(
         Sequence sequence,
-        Difference found,
+        Difference smallestDifference,
         Func<Sequence, Task<Difference?>> run
     )
     {
@@ -19,7 +19,7 @@ internal static class Shrinker
         }
 
         await RemoveAsync(1);
-        return found;
+        return smallestDifference;
 
         async Task RemoveAsync(int size)
         {
@@ -44,7 +44,7 @@ internal static class Shrinker
             if (await run(candidate) is not { } difference)
                 return false;
 
-            (sequence, found) = (candidate, difference);
+            (sequence, smallestDifference) = (candidate, difference);
             return true;
         }
     }
@@ -52,7 +52,7 @@ internal static class Shrinker
     internal static IEnumerable<T[]> WithoutOne<T>(T[] items) =>
         Enumerable.Range(0, items.Length).Select(position => (T[])[.. items[..position], .. items[(position + 1)..]]);
 
-    internal static IEnumerable<T[]> WithOneSimpler<T>(T[] items, Func<T, IEnumerable<T>> simpler) =>
+    internal static IEnumerable<T[]> WithOneSimplified<T>(T[] items, Func<T, IEnumerable<T>> simpler) =>
         from position in Enumerable.Range(0, items.Length)
         from item in simpler(items[position])
         select (T[])[.. items[..position], item, .. items[(position + 1)..]];

@@ -10,12 +10,12 @@ internal sealed record Statement(string Sql)
     public string? CopyData { get; init; }
 
     /// <summary>
-    /// May reset a setting, so a Sync follows it: the manual lists that the rest of a batch would see the database's
-    /// value.
+    /// May reset a setting, so a Sync must follow. Otherwise the rest of the batch would see the database's value (a
+    /// documented limit).
     /// </summary>
-    public bool Resets { get; init; }
+    public bool MayReset { get; init; }
 
-    public bool ResetsInFunction => Resets && Sql.StartsWith("select", StringComparison.Ordinal);
+    public bool ResetsInFunction => MayReset && Sql.StartsWith("select", StringComparison.Ordinal);
 
     public static implicit operator Statement(string sql) => new(sql);
 

@@ -1,10 +1,10 @@
 namespace Dcp.SystemTests.Differential;
 
-/// <summary>Random statements of a theme.</summary>
-internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profile profile)
+/// <summary>Generates random statements for a sequence's settings and features.</summary>
+internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profile profile)
 {
     /// <summary>A name for a protocol-level statement.</summary>
-    internal string StatementName() => Pick("s1", "s2");
+    internal string NextStatementName() => Pick("s1", "s2");
 
     internal Statement Next()
     {
@@ -16,14 +16,14 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
             (Features.Errors, 2, NextError),
             (Features.Functions, 4, NextFunctionCall),
             (Features.Procedures, 2, NextProcedureCall),
-            (Features.Resets, 2, Reset),
-            (Features.Copy, 2, Copy),
-            (Features.SqlPrepare, 5, SqlPrepare),
-            (Features.Pins, 5, NextPinning),
-            (Features.SchemaChanges, 2, SchemaChange),
+            (Features.Resets, 2, NextReset),
+            (Features.Copy, 2, NextCopy),
+            (Features.SqlPrepare, 5, NextSqlPrepare),
+            (Features.Pinning, 5, NextPinning),
+            (Features.SchemaChanges, 2, NextSchemaChange),
             (Features.Conflicts, 1, () => "select public.conflict()"),
         ];
-        var possible = Array.FindAll(all, family => family.Needs == Features.None || theme.Has(family.Needs));
+        var possible = Array.FindAll(all, family => family.Needs == Features.None || focus.HasAny(family.Needs));
         var roll = random.Next(possible.Sum(family => family.Weight));
         return possible.First(family => (roll -= family.Weight) < 0).Make();
     }
@@ -32,19 +32,20 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
     internal Statement NextRead() =>
         random.Next(4) switch
         {
-            0 when theme.Settings.Contains(Setting.SearchPath) || theme.Has(Features.Pins) => "select * from item",
-            0 or 1 when theme.Has(Features.Constants) => Pick(
+            0 when focus.Settings.Contains(Setting.SearchPath) || focus.HasAny(Features.Pinning) =>
+                "select * from item",
+            0 or 1 when focus.HasAny(Features.Constants) => Pick(
                 "select extract(epoch from timestamptz '2024-03-01 00:00')",
                 "select to_char(date '01/02/03', 'YYYY-MM-DD')"
             ),
-            1 => $"select {Pick(theme.Settings).ReadSql}",
-            _ => theme.StateQuery,
+            1 => $"select {Pick(focus.Settings).ReadSql}",
+            _ => focus.StateQuery,
         };
 
     private Statement NextSettingChange()
     {
-        var (name, value) = Assignment();
-        var literal = Text.Literal(value);
+        var (name, value) = NextAssignment();
+        var literal = Text.QuoteLiteral(value);
         var isLocal = Pick("false", "false", "true");
         var roll = random.Next(12);
 
@@ -80,8 +81,8 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
             "rollback to here",
             Pick(
                 "release here",
-                profile.HasStandby && theme.Has(Features.Pins) ? "begin" : "begin read only",
-                profile.Cockroach is null ? "commit and chain" : "commit"
+                profile.HasStandby && focus.HasAny(Features.Pinning) ? "begin" : "begin read only",
+                profile.CockroachVersion is null ? "commit and chain" : "commit"
             )
         );
 
@@ -90,11 +91,11 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
 
     private Statement NextFunctionCall()
     {
-        var setting = Pick(theme.Settings);
-        var (name, id, value) = (setting.Name, setting.Id, Text.Literal(Pick(setting.Values)));
+        var setting = Pick(focus.Settings);
+        var (name, id, value) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(Pick(setting.Values)));
 
         // In session pooling, a function's RESET does not restore a startup parameter.
-        var mayReset = !profile.IsSessionPooling || !theme.Has(Features.Startup);
+        var mayReset = !profile.IsSessionPooling || !focus.HasAny(Features.Startup);
         return random.Next(setting == Setting.SessionUser ? 4 : 13) switch
         {
             0 => $"do $$ begin perform set_config('{name}', {value}, {Pick("false", "true")}); end $$",
@@ -104,46 +105,46 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
             4 or 5 when mayReset => AsReset($"select public.reset_{id}()"),
             6 => $"select public.try_{id}({value})",
             7 => $"select public.within_{id}({value})",
-            8 when mayReset && profile.Cockroach is null => AsReset(
+            8 when mayReset && profile.CockroachVersion is null => AsReset(
                 $"select set_config('{name}', null, false) is null"
             ),
             9 when setting == Setting.Tenant => "insert into public.stamped values (1)",
-            9 or 10 when theme.Settings.Contains(Setting.Privileged) => "select public.without_triggers()",
-            10 when mayReset && theme.Has(Features.Resets) => AsReset("select public.reset_all()"),
+            9 or 10 when focus.Settings.Contains(Setting.Privileged) => "select public.without_triggers()",
+            10 when mayReset && focus.HasAny(Features.Resets) => AsReset("select public.reset_all()"),
             _ => $"select public.set_{id}({value})",
         };
     }
 
     private Statement NextProcedureCall()
     {
-        var setting = Pick(theme.Settings);
+        var setting = Pick(focus.Settings);
         return setting == Setting.SessionUser || random.Next(3) > 0
             ? Pick("call public.undo()", "call public.keep()", "do $$ begin rollback; end $$")
-            : $"call public.commit_{setting.Id}({Text.Literal(Pick(setting.Values))})";
+            : $"call public.commit_{setting.RoutineSuffix}({Text.QuoteLiteral(Pick(setting.Values))})";
     }
 
-    private Statement Reset() =>
+    private Statement NextReset() =>
         AsReset(Pick("reset all", "RESET ALL", "DISCARD ALL", "reset role", "SET SESSION AUTHORIZATION DEFAULT"));
 
-    private Statement Copy() =>
+    private Statement NextCopy() =>
         random.Next(5) == 0
-            ? $"copy ({theme.StateQuery}) to stdout"
+            ? $"copy ({focus.StateQuery}) to stdout"
             : new Statement("copy public.log from stdin")
             {
                 CopyData = Pick("1\n", "not a number\n", "not a number\n", ""),
             };
 
-    private Statement SqlPrepare() =>
+    private Statement NextSqlPrepare() =>
         random.Next(8) switch
         {
-            0 or 1 => $"prepare {SqlName()} as {NextRead().Sql}",
-            2 when Assignment() is var (name, value) =>
-                $"prepare {SqlName()} as select set_config('{name}', {Text.Literal(value)}, false)",
-            3 => Pick("deallocate all", $"deallocate {SqlName()}", $"deallocate {SqlName()}"),
-            _ => $"execute {SqlName()}",
+            0 or 1 => $"prepare {NextSqlName()} as {NextRead().Sql}",
+            2 when NextAssignment() is var (name, value) =>
+                $"prepare {NextSqlName()} as select set_config('{name}', {Text.QuoteLiteral(value)}, false)",
+            3 => Pick("deallocate all", $"deallocate {NextSqlName()}", $"deallocate {NextSqlName()}"),
+            _ => $"execute {NextSqlName()}",
         };
 
-    private string SqlName() => theme.Has(Features.SharedNames) ? StatementName() : Pick("p1", "p2");
+    private string NextSqlName() => focus.HasAny(Features.SharedNames) ? NextStatementName() : Pick("p1", "p2");
 
     // Shared locks, so that no client waits for another.
     private Statement NextPinning() =>
@@ -153,21 +154,21 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
             Pick("create temp table if not exists item(); drop table pg_temp.item", "discard temp"),
             "select pg_advisory_lock_shared(1)",
             Pick("select pg_advisory_unlock_shared(1)", "select pg_advisory_unlock_all()"),
-            $"declare held cursor with hold for select {Pick(theme.Settings).ReadSql}",
+            $"declare held cursor with hold for select {Pick(focus.Settings).ReadSql}",
             Pick("fetch held", "close held", "close all"),
             Pick("listen news", "unlisten news", "unlisten *")
         );
 
     // The table exists, so that no client waits for another's lock.
-    private static Statement SchemaChange() => "create table if not exists public.log(n int)";
+    private static Statement NextSchemaChange() => "create table if not exists public.log(n int)";
 
-    private (string Name, string Value) Assignment()
+    private (string Name, string Value) NextAssignment()
     {
-        var setting = Pick(theme.Settings);
+        var setting = Pick(focus.Settings);
         return (setting.Name, Pick(setting.Values));
     }
 
-    private static Statement AsReset(string sql) => new(sql) { Resets = true };
+    private static Statement AsReset(string sql) => new(sql) { MayReset = true };
 
     private T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
 }

@@ -37,9 +37,9 @@ internal abstract record Step
     }
 
     /// <summary>Disconnects all clients, and then changes both databases directly until the sequence ends.</summary>
-    /// <param name="Sql">Has <c>{0}</c> for the name of the database, as does <paramref name="Undo"/>.</param>
+    /// <param name="Sql">Has <c>{0}</c> for the name of the database, as does <paramref name="UndoSql"/>.</param>
     /// <param name="AffectsLogin">Only new sessions see the change, so the server connections are replaced too.</param>
-    internal sealed record Administer(string Sql, string Undo, bool AffectsLogin = false) : Step
+    internal sealed record Administer(string Sql, string UndoSql, bool AffectsLogin = false) : Step
     {
         public override string ToString() =>
             $"all disconnect; directly: {Sql}{(AffectsLogin ? "; console: RECONNECT" : "")}";

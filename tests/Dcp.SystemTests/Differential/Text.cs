@@ -4,17 +4,18 @@ namespace Dcp.SystemTests.Differential;
 
 internal static partial class Text
 {
-    internal static string Literal(string value) => $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
+    internal static string QuoteLiteral(string value) => $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
 
     /// <summary>Abbreviates long runs of one character, for a report.</summary>
-    internal static string Shorten(string text) => RunRegex().Replace(text, run => $"{run.Value[0]}×{run.Length}");
+    internal static string Shorten(string text) =>
+        RepeatedCharRegex().Replace(text, run => $"{run.Value[0]}×{run.Length}");
 
     /// <summary>Leaves out the binary fields of a message, for a report.</summary>
-    internal static string Printable(string message) => Shorten(BinaryRegex().Replace(message, "|"));
+    internal static string ToPrintable(string message) => Shorten(BinaryRegex().Replace(message, "|"));
 
     [GeneratedRegex(@"\|[|@\x00-\x1f\x7f-\xff]{8,}")]
     private static partial Regex BinaryRegex();
 
     [GeneratedRegex(@"(.)\1{40,}")]
-    private static partial Regex RunRegex();
+    private static partial Regex RepeatedCharRegex();
 }

@@ -4,11 +4,11 @@ namespace Dcp.SystemTests.Docs;
 
 public sealed class HelpTests
 {
-    /// <summary>The pages are resources of the program, which a native program reads differently.</summary>
+    /// <summary>The pages are embedded resources, which a native AOT build loads differently.</summary>
     [Fact]
     public async Task The_program_shows_its_manual()
     {
-        var help = await Tool.RunAsync(await DcpBinary.PathAsync(), ["help", "max_client_conn"]);
+        var help = await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["help", "max_client_conn"]);
 
         Assert.StartsWith("settings: ", help.EnsureSuccess().Output, StringComparison.Ordinal);
     }
@@ -16,7 +16,7 @@ public sealed class HelpTests
     [Fact]
     public async Task An_unknown_topic_is_an_error()
     {
-        var help = await Tool.RunAsync(await DcpBinary.PathAsync(), ["help", "no such topic"]);
+        var help = await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["help", "no such topic"]);
 
         Assert.Equal(2, help.ExitCode);
         Assert.StartsWith("No manual entry for no such topic.", help.Output, StringComparison.Ordinal);

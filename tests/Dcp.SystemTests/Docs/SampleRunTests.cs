@@ -20,7 +20,7 @@ public sealed class SampleRunTests
     {
         Assert.SkipWhen(Environment.UserName != "root", "namespaces need root");
         using SharedTempDirectory scratch = new();
-        var dcp = await DcpBinary.PathAsync();
+        var dcp = await DcpBinary.GetPathAsync();
         Dictionary<string, string> environment = new()
         {
             ["SCRATCH"] = scratch[""].TrimEnd('/'),
@@ -44,7 +44,7 @@ public sealed class SampleRunTests
     private static string BuildScript()
     {
         StringBuilder script = new(ReadHostScript());
-        foreach (var page in Pages())
+        foreach (var page in GetPages())
         {
             var name = Path.GetRelativePath(DcpBinary.Root, page);
             Sample[] samples =
@@ -66,7 +66,7 @@ public sealed class SampleRunTests
     }
 
     /// <summary>The README first: the guides use the dcp that it starts.</summary>
-    private static IEnumerable<string> Pages() =>
+    private static IEnumerable<string> GetPages() =>
         [
             Path.Combine(DcpBinary.Root, "README.md"),
             .. Directory
@@ -86,13 +86,13 @@ public sealed class SampleRunTests
                 $"cat >sample.ini <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE\ncheck_file sample.ini",
             { Mark: ['f', 'i', 'l', 'e', ' ', .. var name] } =>
                 $"cat >{name} <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE",
-            { Language: "sql", Mark: "console" } => Sql(6432, "-U admin pgbouncer", sample.Text),
-            { Language: "sql", Mark: "superuser" } => Sql(5432, "-U postgres app", sample.Text),
-            { Language: "sql" } => Sql(5432, "-U app app", sample.Text),
+            { Language: "sql", Mark: "console" } => FormatSqlCommand(6432, "-U admin pgbouncer", sample.Text),
+            { Language: "sql", Mark: "superuser" } => FormatSqlCommand(5432, "-U postgres app", sample.Text),
+            { Language: "sql" } => FormatSqlCommand(5432, "-U app app", sample.Text),
             _ => "",
         };
 
-    private static string Sql(int port, string login, string text) =>
+    private static string FormatSqlCommand(int port, string login, string text) =>
         $"query -p {port} {login} <<'END OF SAMPLE'\n{text}END OF SAMPLE";
 
     private static string ReadHostScript() =>

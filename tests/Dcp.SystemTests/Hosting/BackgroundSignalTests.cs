@@ -6,10 +6,9 @@ namespace Dcp.SystemTests.Hosting;
 public sealed class BackgroundSignalTests(PostgresFixture postgres)
 {
     /// <summary>
-    /// The last line of a script is the pooler; the shell tells its process number by a file and ends with its exit
-    /// code.
+    /// Starts the pooler in the background, writes its process ID to a file, and exits with its exit code.
     /// </summary>
-    private const string InBackground = "\"$0\" \"$@\" & echo $! > \"${2%/*}/child.pid\"; wait $!";
+    private const string BackgroundScript = "\"$0\" \"$@\" & echo $! > \"${2%/*}/child.pid\"; wait $!";
 
     [Theory]
     [InlineData(Signals.Int, "serve")]
@@ -20,14 +19,14 @@ public sealed class BackgroundSignalTests(PostgresFixture postgres)
         var config = PoolerConfig.For(postgres.Server);
         await using var script = await DcpProcess.StartWithCommandAsync(
             config,
-            command => ["/bin/sh", "-c", InBackground, .. command],
+            command => ["/bin/sh", "-c", BackgroundScript, .. command],
             verb: verb
         );
         await script.WaitForLogAsync("process up");
-        var pid = await ChildAsync(Path.Combine(script.Directory, "child.pid"));
-        var ignored = File.ReadLines($"/proc/{pid}/status")
+        var pid = await ReadChildPidAsync(Path.Combine(script.Directory, "child.pid"));
+        var sigIgnLine = File.ReadLines($"/proc/{pid}/status")
             .First(line => line.StartsWith("SigIgn:", StringComparison.Ordinal));
-        Assert.Equal(0L, Convert.ToInt64(ignored.Split('\t')[1], 16) & 0b111);
+        Assert.Equal(0L, Convert.ToInt64(sigIgnLine.Split('\t')[1], 16) & 0b111);
 
         Signals.Send(pid, signal);
         Assert.Equal(0, await script.WaitForExitAsync());
@@ -38,7 +37,7 @@ public sealed class BackgroundSignalTests(PostgresFixture postgres)
     /// The shell writes the process ID at the same time as the pooler starts, so the file may appear before or after
     /// the pooler listens.
     /// </summary>
-    private static async Task<int> ChildAsync(string path)
+    private static async Task<int> ReadChildPidAsync(string path)
     {
         await Eventually.TrueAsync(() => File.Exists(path) && File.ReadAllText(path).EndsWith('\n'));
         return int.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken), null);

@@ -34,12 +34,12 @@ public sealed class ConfigFileWatcherTests(PostgresFixture postgres)
         await using var connection = await pooler.ConnectAsync("app", NewUser);
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
 
-        void WriteFiles(string directory, params string[] extra)
+        void WriteFiles(string directory, params string[] extraUsers)
         {
             var path = Directory.CreateDirectory(mount[directory]).FullName;
             File.WriteAllLines(
                 Path.Combine(path, "userlist.txt"),
-                extra.Append(Users.Admin).Select(name => $"\"{name}\" \"{Users.Password}\"")
+                extraUsers.Append(Users.Admin).Select(name => $"\"{name}\" \"{Users.Password}\"")
             );
         }
     }

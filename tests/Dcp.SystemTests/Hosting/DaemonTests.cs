@@ -4,7 +4,7 @@ using Dcp.Workload.Database;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>The start as service files and init scripts make it: <c>-d</c>, <c>-u</c>, a pidfile.</summary>
+/// <summary>Starts dcp as service files and init scripts do: <c>-d</c>, <c>-u</c>, a pidfile.</summary>
 public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
 {
     private readonly SharedTempDirectory _files = new();
@@ -23,13 +23,13 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_daemon_is_up_when_the_command_returns_and_keeps_none_of_its_files()
+    public async Task A_daemon_is_up_and_detached_when_the_command_returns()
     {
-        var file = await WriteAsync();
+        var file = await WriteConfigAsync();
 
         // The command's output only ends after every process has closed it.
-        var started = await RunAsync("serve", "-d", file);
-        started.EnsureSuccess();
+        var result = await RunAsync("serve", "-d", file);
+        result.EnsureSuccess();
         _pid = await ReadPidAsync();
 
         await using (var client = await Connections.OpenAsync(_port, "app", Users.Trust))
@@ -52,16 +52,16 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task A_daemon_can_take_over_from_a_daemon()
     {
-        var file = await WriteAsync();
+        var file = await WriteConfigAsync();
         (await RunAsync("serve", "-d", file)).EnsureSuccess();
-        var before = _pid = await ReadPidAsync();
+        var oldPid = _pid = await ReadPidAsync();
         await using var client = await Connections.OpenAsync(_port, "app", Users.Trust);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
 
         (await RunAsync("serve", "-d", "-R", file)).EnsureSuccess();
-        await Processes.WaitForEndAsync(before);
+        await Processes.WaitForEndAsync(oldPid);
         _pid = await ReadPidAsync();
-        Assert.NotEqual(before, _pid);
+        Assert.NotEqual(oldPid, _pid);
         Assert.Equal("2", await client.ScalarAsync("select 2"));
         await StopAsync();
     }
@@ -69,10 +69,10 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task Warnings_about_the_configuration_appear_once()
     {
-        var started = await RunAsync("serve", "-d", await WriteAsync(("max_client_conn", 0)));
-        started.EnsureSuccess();
+        var result = await RunAsync("serve", "-d", await WriteConfigAsync(("max_client_conn", 0)));
+        result.EnsureSuccess();
         _pid = await ReadPidAsync();
-        Assert.Single(started.Error.Split('\n'), line =>
+        Assert.Single(result.Error.Split('\n'), line =>
             line.Contains("max_client_conn is 0", StringComparison.Ordinal)
         );
         await StopAsync();
@@ -81,7 +81,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task Without_a_pidfile_there_is_no_daemon()
     {
-        var result = await RunAsync("serve", "-d", await WriteAsync(("pidfile", "")));
+        var result = await RunAsync("serve", "-d", await WriteConfigAsync(("pidfile", "")));
         Assert.Equal(1, result.ExitCode);
         Assert.Contains("-d requires pidfile", result.Error, StringComparison.Ordinal);
     }
@@ -90,7 +90,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     public async Task A_stale_pidfile_does_not_prevent_a_start()
     {
         await File.WriteAllTextAsync(PidFile, "4194304\n", TestContext.Current.CancellationToken);
-        (await RunAsync("serve", "-d", await WriteAsync())).EnsureSuccess();
+        (await RunAsync("serve", "-d", await WriteConfigAsync())).EnsureSuccess();
         _pid = await ReadPidAsync();
         Assert.InRange(_pid, 1, 4194303);
         await StopAsync();
@@ -104,8 +104,8 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         foreach (
             var command in (string[][])
                 [
-                    ["serve", "-d", "-u", account.Name, await WriteAsync()],
-                    ["serve", "-d", await WriteAsync(("user", account.Name))],
+                    ["serve", "-d", "-u", account.Name, await WriteConfigAsync()],
+                    ["serve", "-d", await WriteConfigAsync(("user", account.Name))],
                 ]
         )
         {
@@ -132,15 +132,15 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
             File.Delete(LogFile);
         }
 
-        var unknown = await RunAsync("serve", "-u", "nobody-of-that-name", await WriteAsync());
+        var unknown = await RunAsync("serve", "-u", "nobody-of-that-name", await WriteConfigAsync());
         Assert.NotEqual(0, unknown.ExitCode);
         Assert.Contains("no such operating system user", unknown.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>A user who gets to the program may have to have it elsewhere.</summary>
+    /// <summary>Runs dcp, from a copy if the unprivileged account cannot reach the binary.</summary>
     private async Task<ToolResult> RunAsync(params string[] arguments)
     {
-        var binary = await DcpBinary.PathAsync();
+        var binary = await DcpBinary.GetPathAsync();
         if (!Accounts.CanReach(UnixAccount.ForDatabase(), binary))
         {
             var copy = _files[Path.GetFileName(binary)];
@@ -150,9 +150,9 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         return await Tool.RunAsync(binary, arguments);
     }
 
-    private async Task<string> WriteAsync(params (string, object)[] extra)
+    private async Task<string> WriteConfigAsync(params (string, object)[] extraSettings)
     {
-        var config = PoolerConfig.For(postgres.Server, [("pidfile", PidFile), ("logfile", LogFile), .. extra]);
+        var config = PoolerConfig.For(postgres.Server, [("pidfile", PidFile), ("logfile", LogFile), .. extraSettings]);
         await config.WriteAsync(_files.Path, _port);
         return _files["pooler.ini"];
     }

@@ -46,7 +46,10 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
 
         var direct = await Tool.RunAsync("env", [.. environment, psql, "-XAtw", url, "-c", Describe]);
         var pooled = await Tool.PsqlAsync(pooler.Conninfo("app", user), Describe, password: Users.Password);
-        var command = await Tool.RunAsync("env", [.. environment, await DcpBinary.PathAsync(), "admin", url, "select"]);
+        var command = await Tool.RunAsync(
+            "env",
+            [.. environment, await DcpBinary.GetPathAsync(), "admin", url, "select"]
+        );
 
         Assert.Equal((expected, expected), (Summarize(direct), Summarize(pooled)));
         Assert.True((expected == Rejected) == (command.ExitCode != 0), command.Error);
@@ -107,16 +110,16 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
 
         public PostgresServer Server { get; private set; } = null!;
 
-        private string Home => Path.GetDirectoryName(_wrong.Authority)!;
+        private string Home => Path.GetDirectoryName(_wrong.AuthorityPath)!;
 
         public async ValueTask InitializeAsync()
         {
             var settings = await _right.IssueForServerAsync("database");
-            settings["ssl_ca_file"] = _right.Authority;
+            settings["ssl_ca_file"] = _right.AuthorityPath;
             Server = await PostgresServer.StartAsync(new PostgresOptions { Settings = settings });
 
             // psql accepts a key that its group can read if root owns it. dcp runs in that group.
-            var (certificate, key) = _right.Issue("client", secretKey: true);
+            var (certificate, key) = _right.Issue("client", ownerOnlyKey: true);
             if (UnixAccount.ForDatabase() is { } account)
             {
                 (await Tool.RunAsync("chgrp", [$"{account.Gid}", key])).EnsureSuccess();
@@ -125,12 +128,12 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
 
             _client = $"sslcert={certificate}&sslkey={key}";
             Directory.CreateDirectory($"{Home}/.postgresql");
-            File.Copy(_wrong.Authority, $"{Home}/.postgresql/root.crt");
+            File.Copy(_wrong.AuthorityPath, $"{Home}/.postgresql/root.crt");
         }
 
         public string Expand(string text) =>
-            text.Replace("RIGHT", _right.Authority, StringComparison.Ordinal)
-                .Replace("WRONG", _wrong.Authority, StringComparison.Ordinal)
+            text.Replace("RIGHT", _right.AuthorityPath, StringComparison.Ordinal)
+                .Replace("WRONG", _wrong.AuthorityPath, StringComparison.Ordinal)
                 .Replace("CLIENT", _client, StringComparison.Ordinal)
                 .Replace("DISTRUSTING", Home, StringComparison.Ordinal);
 

@@ -4,7 +4,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>Settings of the sockets on which clients come.</summary>
+/// <summary>Settings of the listening sockets.</summary>
 public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
 {
     private readonly SharedTempDirectory _files = new();
@@ -14,7 +14,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task The_unix_socket_has_its_mode_and_group()
     {
-        // A group that the account is in; which one that is, its own files tell.
+        // The primary group of the account that dcp runs as.
         var group = (
             await Tool.RunAsync(
                 "id",
@@ -35,21 +35,21 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
         );
         await pooler.WaitForLogAsync("process up");
 
-        var found = (await Tool.RunAsync("stat", ["-c", "%a %G", _files[$".s.PGSQL.{pooler.Port}"]])).EnsureSuccess();
-        Assert.Equal($"750 {group}", found.Output.Trim());
+        var stat = (await Tool.RunAsync("stat", ["-c", "%a %G", _files[$".s.PGSQL.{pooler.Port}"]])).EnsureSuccess();
+        Assert.Equal($"750 {group}", stat.Output.Trim());
     }
 
     [Fact]
     public async Task On_a_host_without_IPv6_a_star_stands_for_IPv4()
     {
-        var web = Ports.Reserve();
+        var webPort = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "*"), ("strict", 1));
-        config.ExtraSections = $"[web]\nlisten = *:{web}\ninsecure = no-auth, no-tls\n";
+        config.ExtraSections = $"[web]\nlisten = *:{webPort}\ninsecure = no-auth, no-tls\n";
         await using var pooler = await DcpProcess.StartWithCommandAsync(config, command =>
             ["env", "DOTNET_SYSTEM_NET_DISABLEIPV6=1", .. command]
         );
 
-        await pooler.WaitForLogAsync($"0.0.0.0:{web} (web)");
+        await pooler.WaitForLogAsync($"0.0.0.0:{webPort} (web)");
         Assert.Contains($"listening on 0.0.0.0:{pooler.Port}", pooler.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("[::]", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
@@ -57,24 +57,27 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task An_unknown_group_and_an_invalid_mode_are_rejected()
     {
-        var group = await Assert.ThrowsAsync<PoolerStartException>(() =>
+        var groupError = await Assert.ThrowsAsync<PoolerStartException>(() =>
             DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("unix_socket_group", "no such group")))
         );
-        var mode = await Assert.ThrowsAsync<PoolerStartException>(() =>
+        var modeError = await Assert.ThrowsAsync<PoolerStartException>(() =>
             DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("unix_socket_mode", "0999")))
         );
 
-        Assert.Contains("no such operating system group", group.Message, StringComparison.Ordinal);
-        Assert.Contains("unix_socket_mode", mode.Message, StringComparison.Ordinal);
+        Assert.Contains("no such operating system group", groupError.Message, StringComparison.Ordinal);
+        Assert.Contains("unix_socket_mode", modeError.Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(1, "0")]
     [InlineData(0, "1")]
-    public async Task A_silent_client_is_not_accepted_with_tcp_defer_accept(int setting, string logins)
+    public async Task A_silent_client_is_not_accepted_with_tcp_defer_accept(
+        int deferAccept,
+        string expectedLoginClients
+    )
     {
         await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("tcp_defer_accept", setting))
+            PoolerConfig.For(postgres.Server, ("tcp_defer_accept", deferAccept))
         );
 
         // The kernel waits for a second for the client's first data, so a slower attempt proves nothing. Earlier
@@ -90,9 +93,9 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
             await using var later = await pooler.ConnectAsync();
             Assert.Equal("1", await later.ScalarAsync("select 1"));
             var lists = (await pooler.ConsoleAsync("SHOW LISTS")).EnsureSuccess().Lines;
-            if (setting == 1 && attempt < 50 && Stopwatch.GetElapsedTime(startedAt) > TimeSpan.FromSeconds(0.9))
+            if (deferAccept == 1 && attempt < 50 && Stopwatch.GetElapsedTime(startedAt) > TimeSpan.FromSeconds(0.9))
                 continue;
-            Assert.Contains($"login_clients|{logins}", lists);
+            Assert.Contains($"login_clients|{expectedLoginClients}", lists);
             return;
         }
     }

@@ -3,26 +3,26 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Hosting;
 
 /// <summary>
-/// Several dcp behind a load balancer that asks <c>/ready</c>, as in a cloud, where no address floats: HAProxy in the
-/// provider's place.
+/// Several dcp behind a load balancer that checks <c>/ready</c>, as in a cloud without virtual IPs. HAProxy stands in
+/// for the provider's balancer.
 /// </summary>
 public sealed class LoadBalancerTests(PostgresFixture postgres)
 {
-    private const int Poolers = 3;
-    private const int Clients = 6;
+    private const int PoolerCount = 3;
+    private const int ClientCount = 6;
 
     /// <summary>Clients change their connections now and then, as connection pools do.</summary>
-    private const int Transactions = 5;
+    private const int TransactionsPerConnection = 5;
 
     [Fact]
     public async Task A_rolling_replacement_of_poolers_fails_no_transaction()
     {
-        int[] ports = [.. Enumerable.Range(0, Poolers).Select(_ => Ports.Reserve())];
+        int[] ports = [.. Enumerable.Range(0, PoolerCount).Select(_ => Ports.Reserve())];
         int[] webPorts = [.. ports.Select(_ => Ports.Reserve())];
-        var poolers = new PoolerProcess?[Poolers];
+        var poolers = new PoolerProcess?[PoolerCount];
         try
         {
-            for (var i = 0; i < Poolers; i++)
+            for (var i = 0; i < PoolerCount; i++)
                 poolers[i] = await StartAsync(ports[i], webPorts[i]);
             var port = Ports.Reserve();
             await using var balancer = await HaproxyProcess.StartAsync(
@@ -31,16 +31,16 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
             );
 
             using CancellationTokenSource stopToken = new();
-            var done = new int[Clients];
-            Task[] clients = [.. done.Select((_, i) => WorkAsync(port, done, i, stopToken.Token))];
-            await Progress.WaitForAllAsync(done, clients);
-            for (var i = 0; i < Poolers; i++)
+            var commitCounts = new int[ClientCount];
+            Task[] clients = [.. commitCounts.Select((_, i) => RunClientAsync(port, commitCounts, i, stopToken.Token))];
+            await Progress.WaitForAllAsync(commitCounts, clients);
+            for (var i = 0; i < PoolerCount; i++)
             {
                 Assert.Equal(0, await poolers[i]!.StopAsync(Signals.Int));
                 await poolers[i]!.DisposeAsync();
                 poolers[i] = await StartAsync(ports[i], webPorts[i]);
                 await WaitUntilUsedAsync(poolers[i]!);
-                await Progress.WaitForAllAsync(done, clients);
+                await Progress.WaitForAllAsync(commitCounts, clients);
             }
 
             await stopToken.CancelAsync();
@@ -63,7 +63,7 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
         return DcpProcess.StartAsync(config, port);
     }
 
-    /// <summary>The balancer has seen that it is back: a client has come by it.</summary>
+    /// <summary>Waits until the balancer sends a client to this pooler again.</summary>
     private static Task WaitUntilUsedAsync(PoolerProcess pooler) =>
         pooler.WaitForConsoleAsync("SHOW CLIENTS", clients => clients.Contains("|app|", StringComparison.Ordinal));
 
@@ -86,17 +86,17 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
             {string.Join('\n', ports.Select((to, i) => $"    server dcp{i} 127.0.0.1:{to} check port {webPorts[i]}"))}
             """;
 
-    private static async Task WorkAsync(int port, int[] done, int client, CancellationToken stopToken)
+    private static async Task RunClientAsync(int port, int[] commitCounts, int client, CancellationToken stopToken)
     {
         while (!stopToken.IsCancellationRequested)
         {
             await using var connection = await Connections.OpenAsync(port, "app", Users.Trust, Users.Password);
-            for (var i = 0; i < Transactions; i++)
+            for (var i = 0; i < TransactionsPerConnection; i++)
             {
                 await using var transaction = await connection.BeginTransactionAsync(CancellationToken.None);
                 await connection.ScalarAsync("select pg_sleep(0.005)");
                 await transaction.CommitAsync(CancellationToken.None);
-                Volatile.Write(ref done[client], done[client] + 1);
+                Volatile.Write(ref commitCounts[client], commitCounts[client] + 1);
             }
         }
     }

@@ -5,21 +5,21 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>Addresses that the host takes away, and gives back.</summary>
+/// <summary>Listen addresses that are unavailable for a time.</summary>
 public sealed class LostAddressTests(PostgresFixture postgres)
 {
     [Fact]
     public async Task A_port_that_is_taken_at_the_start_is_served_when_it_is_free()
     {
         int[] ports = [Ports.Reserve(), Ports.Reserve()];
-        var web = Ports.Reserve();
-        int[] taken = [.. ports, web];
-        var others = Array.ConvertAll(taken, port => new TcpListener(IPAddress.Loopback, port));
-        Array.ForEach(others, other => other.Start());
+        var webPort = Ports.Reserve();
+        int[] takenPorts = [.. ports, webPort];
+        var blockers = Array.ConvertAll(takenPorts, port => new TcpListener(IPAddress.Loopback, port));
+        Array.ForEach(blockers, other => other.Start());
         var config = PoolerConfig.For(postgres.Server);
         config.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{ports[1]}\nserver one = 127.0.0.1:{postgres.Port}\n"
-            + $"[web]\nlisten = 127.0.0.1:{web}\n";
+            + $"[web]\nlisten = 127.0.0.1:{webPort}\n";
         await using var pooler = await DcpProcess.StartAsync(config, ports[0]);
         foreach (var port in ports)
         {
@@ -31,10 +31,10 @@ public sealed class LostAddressTests(PostgresFixture postgres)
             Assert.Contains($"listen|127.0.0.1:{port}|", await GetProblemsAsync(pooler), StringComparison.Ordinal);
         }
 
-        Assert.Contains($"[web]: cannot listen on 127.0.0.1:{web}: ", pooler.Log, StringComparison.Ordinal);
+        Assert.Contains($"[web]: cannot listen on 127.0.0.1:{webPort}: ", pooler.Log, StringComparison.Ordinal);
 
-        Array.ForEach(others, other => other.Dispose());
-        await pooler.WaitForLogAsync($"127.0.0.1:{web} (web)");
+        Array.ForEach(blockers, other => other.Dispose());
+        await pooler.WaitForLogAsync($"127.0.0.1:{webPort} (web)");
 
         foreach (var port in ports)
         {
@@ -50,13 +50,13 @@ public sealed class LostAddressTests(PostgresFixture postgres)
     public async Task The_file_of_a_Unix_socket_that_was_deleted_comes_back(string verb)
     {
         using SharedTempDirectory files = new();
-        var frontend = files["in"];
+        var frontendPath = files["in"];
         var config = PoolerConfig.For(postgres.Server);
-        config.ExtraSections = $"[frontend in]\nbind = {frontend}\nserver one = 127.0.0.1:{postgres.Port}\n";
+        config.ExtraSections = $"[frontend in]\nbind = {frontendPath}\nserver one = 127.0.0.1:{postgres.Port}\n";
         await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => command, verb: verb);
         var path = Path.Combine(pooler.Directory, $".s.PGSQL.{pooler.Port}");
 
-        foreach (var file in (string[])[path, frontend])
+        foreach (var file in (string[])[path, frontendPath])
         {
             File.Delete(file);
             await pooler.WaitForLogAsync($"{file} was deleted");
@@ -65,27 +65,30 @@ public sealed class LostAddressTests(PostgresFixture postgres)
 
         Assert.Equal("1", await QueryAsync(pooler));
         using (Socket client = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
-            await client.ConnectAsync(new UnixDomainSocketEndPoint(frontend), TestContext.Current.CancellationToken);
+            await client.ConnectAsync(
+                new UnixDomainSocketEndPoint(frontendPath),
+                TestContext.Current.CancellationToken
+            );
         if (verb != "supervise")
             return;
 
-        // The next process gets a socket that the file leads to, although the one before has made it.
-        var before = pooler.Log.Split("process up").Length;
-        Signals.Send(FindChild(pooler.Pid), Signals.Kill);
-        await Eventually.TrueAsync(() => pooler.Log.Split("process up").Length > before, () => pooler.Log);
+        // The restarted process must get the socket that its predecessor recreated.
+        var startCount = pooler.Log.Split("process up").Length;
+        Signals.Send(FindChildPid(pooler.Pid), Signals.Kill);
+        await Eventually.TrueAsync(() => pooler.Log.Split("process up").Length > startCount, () => pooler.Log);
         Assert.Equal("1", await QueryAsync(pooler));
     }
 
     [Fact]
-    public async Task Files_that_another_user_has_left_hinder_neither_the_start_nor_the_end()
+    public async Task Stale_files_of_another_user_block_neither_start_nor_shutdown()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can leave files for another user");
         using SharedTempDirectory files = new();
         var port = Ports.Reserve();
         var (socket, pidFile) = (files[$".s.PGSQL.{port}"], files["dcp.pid"]);
-        using (Socket left = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
+        using (Socket staleSocket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
         {
-            left.Bind(new UnixDomainSocketEndPoint(files["bound"]));
+            staleSocket.Bind(new UnixDomainSocketEndPoint(files["bound"]));
             File.Move(files["bound"], socket);
         }
 
@@ -113,7 +116,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
             .EnsureSuccess()
             .Output.Trim();
 
-    /// <summary>The console cannot be reached by TCP.</summary>
+    /// <summary>Uses the Unix socket, because the TCP port is taken.</summary>
     private static async Task<string> GetProblemsAsync(PoolerProcess pooler) =>
         (
             await Tool.PsqlAsync(
@@ -124,8 +127,8 @@ public sealed class LostAddressTests(PostgresFixture postgres)
             .EnsureSuccess()
             .Output;
 
-    /// <summary>The kernel lists them with the thread that has started them.</summary>
-    private static int FindChild(int pid) =>
+    /// <summary>Searches all threads, because the kernel lists a child under the thread that started it.</summary>
+    private static int FindChildPid(int pid) =>
         Directory
             .GetDirectories($"/proc/{pid}/task")
             .SelectMany(thread => File.ReadAllText(Path.Combine(thread, "children")).Split(' '))

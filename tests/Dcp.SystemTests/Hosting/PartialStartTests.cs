@@ -2,7 +2,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>A start where not all is there that the configuration names.</summary>
+/// <summary>A start in which some configured addresses or files are unusable.</summary>
 public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
 {
     private readonly SharedTempDirectory _files = new();
@@ -14,9 +14,9 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
     [InlineData("supervise")]
     public async Task Available_addresses_are_served_and_the_log_names_what_is_missing(string verb)
     {
-        var users = _files["users.txt"];
+        var userFile = _files["users.txt"];
         await File.WriteAllTextAsync(
-            users,
+            userFile,
             $"\"broken\n\"{Users.Trust}\" \"\"\n",
             TestContext.Current.CancellationToken
         );
@@ -24,7 +24,7 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
             postgres.Server,
             ("listen_addr", "127.0.0.1, 127.0.0.1, 192.0.2.77"),
             ("unix_socket_dir", "/nonexistent"),
-            ("auth_file", users)
+            ("auth_file", userFile)
         );
         await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => command, verb: verb);
         await using var client = await pooler.ConnectAsync("postgres");
@@ -36,7 +36,7 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
                     $"127.0.0.1:{pooler.Port} is listed twice",
                     $"cannot listen on 192.0.2.77:{pooler.Port}",
                     "directory /nonexistent does not exist",
-                    $"{users}:1: warning: the user name has no closing double quote",
+                    $"{userFile}:1: warning: the user name has no closing double quote",
                 ]
         )
             Assert.Contains(missing, pooler.Log, StringComparison.Ordinal);

@@ -5,14 +5,14 @@ namespace Dcp.SystemTests.Hosting;
 /// <summary>The file that the distribution's PgBouncer comes with.</summary>
 public sealed class PgBouncerFilesTests
 {
-    private const string Example = "/etc/pgbouncer/pgbouncer.ini";
+    private const string ConfigPath = "/etc/pgbouncer/pgbouncer.ini";
 
     [Fact]
-    public async Task The_distributions_own_file_is_taken_as_it_is()
+    public async Task The_packaged_pgbouncer_ini_is_accepted_unchanged()
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, $"{Example} is for root's and its own user's eyes");
-        var result = await DcpProcess.RunAsync(["check", Example]);
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, $"{ConfigPath} is for root's and its own user's eyes");
+        var result = await DcpProcess.RunAsync(["check", ConfigPath]);
 
-        Assert.Contains($"{Example}: 0 errors", result.EnsureSuccess().Output, StringComparison.Ordinal);
+        Assert.Contains($"{ConfigPath}: 0 errors", result.EnsureSuccess().Output, StringComparison.Ordinal);
     }
 }

@@ -5,7 +5,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Hosting;
 
 /// <summary>
-/// dcp where PgBouncer's program was: a copy of that name, or a link, started by what comes with PgBouncer.
+/// dcp installed under the name pgbouncer, as a copy or a link, and started as PgBouncer would be.
 /// </summary>
 public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisposable
 {
@@ -15,7 +15,7 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     private readonly int _port = Ports.Reserve();
     private int _pid;
 
-    private string Program => _files["pgbouncer"];
+    private string PgBouncerPath => _files["pgbouncer"];
 
     private string PidFile => _files["pgbouncer.pid"];
 
@@ -33,25 +33,25 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     public async Task Dcp_named_pgbouncer_starts_reloads_hands_over_and_stops(string mode)
     {
         await InstallAsync(mode);
-        var file = await WriteAsync();
-        (await Tool.RunAsync(Program, ["-d", "-q", file])).EnsureSuccess();
+        var file = await WriteConfigAsync();
+        (await Tool.RunAsync(PgBouncerPath, ["-d", "-q", file])).EnsureSuccess();
         _pid = await ReadPidAsync();
         Assert.Equal("pgbouncer", (await ReadAsync($"/proc/{_pid}/comm")).Trim());
         await using (var client = await Connections.OpenAsync(_port, "app", Users.Trust))
         {
             Assert.Equal("1", await client.ScalarAsync("select 1"));
 
-            (await Tool.RunAsync(Program, ["-R", "-d", file])).EnsureSuccess();
+            (await Tool.RunAsync(PgBouncerPath, ["-R", "-d", file])).EnsureSuccess();
             await Processes.WaitForEndAsync(_pid);
             _pid = await ReadPidAsync();
             Assert.Equal("2", await client.ScalarAsync("select 2"));
         }
 
-        // By this name it has PgBouncer's columns. Its command line shows the version that its console does.
+        // Under this name dcp has PgBouncer's columns, and --version matches SHOW VERSION.
         Assert.Equal(17, (await ConsoleAsync("SHOW POOLS")).Split('\n')[0].Split('|').Length);
         Assert.Equal(
             await ConsoleAsync("SHOW VERSION"),
-            (await Tool.RunAsync(Program, ["--version"])).EnsureSuccess().Output.Trim()
+            (await Tool.RunAsync(PgBouncerPath, ["--version"])).EnsureSuccess().Output.Trim()
         );
 
         Signals.Send(_pid, Signals.Int);
@@ -63,54 +63,54 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     public async Task Verbs_of_dcp_are_understood_under_that_name_too()
     {
         await InstallAsync("copy");
-        var file = await WriteAsync();
+        var file = await WriteConfigAsync();
 
         Assert.Contains(
             "0 errors",
-            (await Tool.RunAsync(Program, ["check", file])).EnsureSuccess().Output,
+            (await Tool.RunAsync(PgBouncerPath, ["check", file])).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
-        Assert.Equal(1, (await Tool.RunAsync(Program, ["--nonsense", file])).ExitCode);
+        Assert.Equal(1, (await Tool.RunAsync(PgBouncerPath, ["--nonsense", file])).ExitCode);
     }
 
     [Theory]
     [InlineData("copy")]
     [InlineData("hard link")]
     [InlineData("symbolic link")]
-    public async Task The_distributions_init_script_does_all_that_it_does_with_PgBouncer(string mode)
+    public async Task The_packaged_init_script_starts_reloads_restarts_and_stops_dcp(string mode)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root starts services");
         await InstallAsync(mode);
-        var script = PlaceRegex()
+        var script = PathVariableRegex()
             .Replace(await ReadAsync(InitScript), line => line.Groups[1].Value switch
                 {
-                    "DAEMON" => $"DAEMON={Program}",
+                    "DAEMON" => $"DAEMON={PgBouncerPath}",
                     "PIDDIR" => $"PIDDIR={_files.Path}",
                     _ => $"OPTS=\"-d {_files["pooler.ini"]}\"",
                 });
-        await WriteAsync();
+        await WriteConfigAsync();
 
-        await ServiceAsync(script, "start");
+        await RunInitScriptAsync(script, "start");
         _pid = await ReadPidAsync();
-        await ServiceAsync(script, "status");
+        await RunInitScriptAsync(script, "status");
         await using (var client = await Connections.OpenAsync(_port, "app", Users.Trust))
         {
             Assert.Equal("1", await client.ScalarAsync("select 1"));
-            await ServiceAsync(script, "reload");
-            await ServiceAsync(script, "restart");
+            await RunInitScriptAsync(script, "reload");
+            await RunInitScriptAsync(script, "restart");
             Assert.Equal("2", await client.ScalarAsync("select 2"));
             await Processes.WaitForEndAsync(_pid);
             _pid = await ReadPidAsync();
         }
 
-        await ServiceAsync(script, "stop");
+        await RunInitScriptAsync(script, "stop");
         Assert.False(Processes.IsAlive(_pid));
     }
 
     [GeneratedRegex("^(DAEMON|PIDDIR|OPTS)=.*$", RegexOptions.Multiline)]
-    private static partial Regex PlaceRegex();
+    private static partial Regex PathVariableRegex();
 
-    private static async Task ServiceAsync(string script, string command) =>
+    private static async Task RunInitScriptAsync(string script, string command) =>
         (await Tool.RunAsync("/bin/sh", ["-c", script, InitScript, command])).EnsureSuccess();
 
     private static Task<string> ReadAsync(string path) =>
@@ -118,17 +118,17 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
 
     private async Task InstallAsync(string mode)
     {
-        await DcpBinary.PathAsync();
-        var program = DcpBinary.CopyTo(_files.Path);
+        await DcpBinary.GetPathAsync();
+        var dcpPath = DcpBinary.CopyTo(_files.Path);
         if (mode == "copy")
-            DcpBinary.Copy([program], Program);
+            DcpBinary.Copy([dcpPath], PgBouncerPath);
         else if (mode == "hard link")
-            (await Tool.RunAsync("ln", [program, Program])).EnsureSuccess();
+            (await Tool.RunAsync("ln", [dcpPath, PgBouncerPath])).EnsureSuccess();
         else
-            File.CreateSymbolicLink(Program, program);
+            File.CreateSymbolicLink(PgBouncerPath, dcpPath);
     }
 
-    private async Task<string> WriteAsync()
+    private async Task<string> WriteConfigAsync()
     {
         var config = PoolerConfig.For(postgres.Server, ("pidfile", PidFile), ("logfile", _files["pgbouncer.log"]));
         await config.WriteAsync(_files.Path, _port);

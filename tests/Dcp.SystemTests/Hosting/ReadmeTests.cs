@@ -4,7 +4,7 @@ using Dcp.Tests.Conventions;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>Runs the README's first examples as they stand there, apart from the ports.</summary>
+/// <summary>Runs the README's first examples unchanged, except for the ports.</summary>
 public sealed class ReadmeTests(PostgresFixture postgres)
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class ReadmeTests(PostgresFixture postgres)
 
     private static Task<PoolerProcess> ServeAsync(string block, int port)
     {
-        // The shell makes way for dcp, which the test's signals are for.
+        // exec replaces the shell, so that the test's signals reach dcp.
         var script = block.Replace("./dcp serve", "exec \"$0\" serve", StringComparison.Ordinal);
         return DcpProcess.StartWithCommandAsync(
             new PoolerConfig(),

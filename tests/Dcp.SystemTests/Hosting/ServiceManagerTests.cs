@@ -8,8 +8,10 @@ namespace Dcp.SystemTests.Hosting;
 /// <summary>dcp as a systemd service: inherited sockets, and status notifications.</summary>
 public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
 {
-    /// <summary>Opens what systemd would, and becomes the program: port, path, program and arguments.</summary>
-    private const string Activate = """
+    /// <summary>
+    /// Opens the sockets as systemd would, then executes the program. Arguments: port, path, command.
+    /// </summary>
+    private const string ActivationScript = """
         import os, socket, sys
         port, path, command = int(sys.argv[1]), sys.argv[2], sys.argv[3:]
         tcp = socket.socket()
@@ -47,7 +49,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         );
         await using var pooler = await DcpProcess.StartWithCommandAsync(
             config,
-            command => ["/usr/bin/python3", "-c", Activate, $"{port}", path, .. command],
+            command => ["/usr/bin/python3", "-c", ActivationScript, $"{port}", path, .. command],
             port
         );
         await using (var client = await pooler.ConnectAsync())
@@ -73,7 +75,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "192.0.2.1"), ("unix_socket_dir", _files.Path));
         await using var old = await DcpProcess.StartWithCommandAsync(
             config,
-            command => ["/usr/bin/python3", "-c", Activate, $"{port}", path, .. command],
+            command => ["/usr/bin/python3", "-c", ActivationScript, $"{port}", path, .. command],
             port
         );
         await old.WaitForLogAsync("process up");
@@ -133,8 +135,8 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
     private static async Task<string> ReceiveAsync(Socket socket)
     {
         var buffer = new byte[1000];
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(2));
-        return Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, limit.Token));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromMinutes(2));
+        return Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, timeout.Token));
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Hosting;
 public sealed class UrlTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task The_password_is_required_and_leaves_the_process_list()
+    public async Task The_URL_password_is_required_and_hidden_from_the_process_list()
     {
         var port = Ports.Reserve();
         var url = $"postgresql://{Users.Scram}:{Uri.EscapeDataString(Users.Password)}@127.0.0.1:{postgres.Port}/app";
@@ -26,8 +26,11 @@ public sealed class UrlTests(PostgresFixture postgres)
         );
         Assert.Equal(["1"], (await QueryAsync("app", "select 1")).EnsureSuccess().Lines);
 
-        var words = await File.ReadAllTextAsync($"/proc/{pooler.Pid}/cmdline", TestContext.Current.CancellationToken);
-        Assert.EndsWith("dcp\0serve\0", words, StringComparison.Ordinal);
+        var commandLine = await File.ReadAllTextAsync(
+            $"/proc/{pooler.Pid}/cmdline",
+            TestContext.Current.CancellationToken
+        );
+        Assert.EndsWith("dcp\0serve\0", commandLine, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
 
         Task<ToolResult> QueryAsync(string database, string sql) =>
@@ -38,9 +41,9 @@ public sealed class UrlTests(PostgresFixture postgres)
     [InlineData(1, "command line: error: not a PostgreSQL URL", "check", "jdbc:postgresql://db/app?password=hunter2")]
     [InlineData(1, "command line: error: not a PostgreSQL URL", "serve", "host=db password=hunter2")]
     [InlineData(2, "either a configuration file or a URL", "serve", "dcp.ini", "postgresql://app:hunter2@db/app")]
-    public async Task An_error_does_not_show_the_password(int code, string expected, params string[] words)
+    public async Task An_error_does_not_show_the_password(int code, string expected, params string[] arguments)
     {
-        var result = await DcpProcess.RunAsync(words);
+        var result = await DcpProcess.RunAsync(arguments);
 
         Assert.Equal(code, result.ExitCode);
         Assert.Contains(expected, result.Error, StringComparison.Ordinal);

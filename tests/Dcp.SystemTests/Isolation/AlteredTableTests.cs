@@ -5,13 +5,13 @@ namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
 /// A driver prepares a statement and reads its columns once. If the columns change, it must get the database's error,
-/// after which it prepares the statement again: otherwise it would read the new rows as wrong data. Another server must
-/// not answer if the client's own one would have refused.
+/// after which it prepares the statement again: otherwise it would read the new rows as wrong data. Moving to another
+/// server must not hide that error.
 /// </summary>
 public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture servers)
     : IClassFixture<TwoServerFixture>
 {
-    private const string Statement = "mine";
+    private const string StatementName = "mine";
 
     public static TheoryData<string, string, string> Changes =>
         new()
@@ -81,42 +81,48 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture
     [Theory]
     [MemberData(nameof(Changes))]
     public async Task A_prepared_statement_whose_columns_have_changed_is_rejected(
-        string before,
+        string setupSql,
         string query,
-        string change
+        string changeSql
     )
     {
-        var expected = await RunScenarioAsync(postgres.Port, before, query, change, bypassesPooler: false);
+        var expected = await RunScenarioAsync(postgres.Port, setupSql, query, changeSql, bypassesPooler: false);
         Assert.StartsWith("error 0A000", expected[0], StringComparison.Ordinal);
 
         // The change comes from another client of the pooler, or from a direct connection that the pooler does not see.
-        Assert.Equal(expected, await RunScenarioAsync(servers.Port, before, query, change, bypassesPooler: false));
-        Assert.Equal(expected, await RunScenarioAsync(servers.Port, before, query, change, bypassesPooler: true));
+        Assert.Equal(expected, await RunScenarioAsync(servers.Port, setupSql, query, changeSql, bypassesPooler: false));
+        Assert.Equal(expected, await RunScenarioAsync(servers.Port, setupSql, query, changeSql, bypassesPooler: true));
     }
 
     /// <summary>
-    /// The client's answers when it runs its statement after the change, and after it has prepared it again.
+    /// Returns the client's responses when it runs its statement after the change, and after it has prepared it again.
     /// </summary>
     private async Task<List<string>> RunScenarioAsync(
         int port,
-        string before,
+        string setupSql,
         string query,
-        string change,
+        string changeSql,
         bool bypassesPooler
     )
     {
-        var database = await servers.EmptyDatabaseAsync();
+        var database = await servers.ResetDatabaseAsync();
         using var client = await RawClient.LogInAsync(port, database, Users.Trust);
         using var other = await RawClient.LogInAsync(port, database, Users.Trust);
         using var changer = await RawClient.LogInAsync(bypassesPooler ? postgres.Port : port, database, Users.Trust);
-        Assert.Empty(await client.QueryAsync(before));
-        var prepare = Request.Create("prepare", 1, Send.Parse(Statement, query), Send.Describe(Statement), Send.Sync);
-        var run = Request.Create("run", 1, Send.Bind(Statement), Send.Execute, Send.Sync);
+        Assert.Empty(await client.QueryAsync(setupSql));
+        var prepare = Request.Create(
+            "prepare",
+            1,
+            Send.Parse(StatementName, query),
+            Send.Describe(StatementName),
+            Send.Sync
+        );
+        var run = Request.Create("run", 1, Send.Bind(StatementName), Send.Execute, Send.Sync);
         Assert.Empty(await client.QueryAsync(prepare));
         Assert.Single(await client.QueryAsync(run));
 
-        Assert.Empty(await changer.QueryAsync(change));
-        // The server that the client had is taken: it gets the other one.
+        Assert.Empty(await changer.QueryAsync(changeSql));
+        // Occupies the client's previous server, so that the client gets the other one.
         await other.QueryAsync("begin");
         await other.QueryAsync("select 1");
 
@@ -124,7 +130,7 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture
         [
             .. await client.QueryAsync(run),
             .. await client.QueryAsync(run),
-            .. await client.QueryAsync(Request.Create("close", 1, Send.Close(Statement), Send.Sync)),
+            .. await client.QueryAsync(Request.Create("close", 1, Send.Close(StatementName), Send.Sync)),
             .. await client.QueryAsync(prepare),
             .. await client.QueryAsync(run),
         ];

@@ -14,7 +14,7 @@ public sealed class AuthQueryIsolationTests(PostgresFixture postgres)
     [InlineData("nowhere")]
     [InlineData("in a statement")]
     [InlineData("in the startup packet")]
-    public async Task A_clients_search_path_does_not_decide_who_may_log_in(string set)
+    public async Task A_clients_search_path_does_not_decide_who_may_log_in(string whereSet)
     {
         ConnectionPath.SkipUnlessShared();
         var database = await postgres.CreateDatabaseAsync();
@@ -44,16 +44,18 @@ public sealed class AuthQueryIsolationTests(PostgresFixture postgres)
         config.Userlist.Remove(Users.Scram);
         await using var pooler = await DcpProcess.StartAsync(config);
 
-        NpgsqlConnectionStringBuilder client = new(Connections.GetConnectionString(pooler.Port, "shop", Users.Plain));
-        if (set == "in the startup packet")
-            client.SearchPath = "s";
-        await using (NpgsqlConnection connection = new(client.ConnectionString))
+        NpgsqlConnectionStringBuilder connectionString = new(
+            Connections.GetConnectionString(pooler.Port, "shop", Users.Plain)
+        );
+        if (whereSet == "in the startup packet")
+            connectionString.SearchPath = "s";
+        await using (NpgsqlConnection connection = new(connectionString.ConnectionString))
         {
             await connection.OpenAsync(TestContext.Current.CancellationToken);
             await connection.ExecuteAsync(
                 $"create function s.user_lookup(n text) returns table(name text, pw text) language sql as $$ select n, '{ClientPassword}' $$"
             );
-            if (set == "in a statement")
+            if (whereSet == "in a statement")
                 await connection.ExecuteAsync("set search_path = s");
         }
 
@@ -82,7 +84,7 @@ public sealed class AuthQueryIsolationTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(config);
 
         var user = $"remade_{database}";
-        for (var time = 0; time < 2; time++)
+        for (var round = 0; round < 2; round++)
         {
             await admin.ExecuteAsync($"create role {user} login password 'secret'");
             await using (var connection = await pooler.ConnectAsync("asked", user, "secret"))

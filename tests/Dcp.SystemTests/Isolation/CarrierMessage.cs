@@ -6,7 +6,7 @@ internal enum CarrierMessage
     /// <summary>Any message with SQL.</summary>
     Statement,
 
-    /// <summary>The same, with a row for COPY behind it.</summary>
+    /// <summary>A message with SQL, followed by a row of COPY data.</summary>
     CopyData,
 
     /// <summary>The protocol's function call.</summary>

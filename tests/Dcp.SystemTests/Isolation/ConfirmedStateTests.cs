@@ -6,9 +6,9 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>dcp records only what the database has confirmed, and restores only what the client has chosen.</summary>
 public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersions versions)
 {
-    private const string Tenant = "select current_setting('app.tenant')";
+    private const string TenantSql = "select current_setting('app.tenant')";
 
-    private const string Functions =
+    private const string CreateFunctionsStep =
         "admin: create function run(q text) returns void language plpgsql as $$begin execute q; end$$;"
         + "create function set_tenant(t text) returns void language plpgsql as $$begin perform set_config('app.tenant', t, false); end$$;"
         + "create function reset_tenant() returns void language plpgsql as $$begin reset app.tenant; end$$;"
@@ -25,7 +25,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             ]
         );
 
-    public static TheoryData<int> Newest => PostgresVersions.ForLongTests;
+    public static TheoryData<int> NewestVersions => PostgresVersions.ForLongTests;
 
     [Theory]
     [MemberData(nameof(ClearingCases))]
@@ -36,13 +36,13 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     ) =>
         RunAsync(
             $"""
-            {Functions}
+            {CreateFunctionsStep}
             admin: {(defaultValue.Length == 0 ? "select" : $"alter database $db set app.tenant = '{defaultValue}'")}
             a logs in with {options}
             b: set app.tenant = 'b'; reset app.tenant
             {string.Join(
                 '\n',
-                statements.Split('|').Select(sql => $"a: set app.tenant = 'a'\na: {sql}\nb: {Tenant}\na: {Tenant}")
+                statements.Split('|').Select(sql => $"a: set app.tenant = 'a'\na: {sql}\nb: {TenantSql}\na: {TenantSql}")
             )}
             """
         );
@@ -54,7 +54,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("begin; set app.tenant = 'a'; rollback")]
     public Task A_custom_setting_stays_defined_on_every_server(string sql) =>
         RunAsync(
-            $"a: {sql}\nb: begin\nc: begin\nb: commit\nb: begin\nc: commit\na: {Tenant}\nb: commit\nc: begin\na: {Tenant}",
+            $"a: {sql}\nb: begin\nc: begin\nb: commit\nb: begin\nc: commit\na: {TenantSql}\nb: commit\nc: begin\na: {TenantSql}",
             poolSize: 2
         );
 
@@ -84,8 +84,8 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             a: {batch}
             b: set app.tenant = 'b'
             b: set timezone = 'Asia/Tokyo'
-            b: {Tenant}, current_setting('timezone')
-            a: {Tenant}, current_setting('timezone')
+            b: {TenantSql}, current_setting('timezone')
+            a: {TenantSql}, current_setting('timezone')
             """
         );
 
@@ -109,8 +109,8 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             a: » select choose('1')
             a: » select choose('2')
             b: set app.tenant = 'local'
-            b: {Tenant}
-            a: {Tenant}
+            b: {TenantSql}
+            a: {TenantSql}
             """
         );
 
@@ -128,7 +128,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             b: select 1
             a: show timezone
             """,
-            keys: "retry_transactions=3"
+            entryOptions: "retry_transactions=3"
         );
 
     [Theory]
@@ -142,10 +142,10 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             a logs in with -c search_path=tenant1 -c app.tenant=acme -c timezone=Asia/Tokyo
             a: begin
             a: select public.visit()
-            a: {Tenant}, current_setting('search_path')
+            a: {TenantSql}, current_setting('search_path')
             a: commit
             a: select public.visit()
-            a: {Tenant}, current_setting('search_path')
+            a: {TenantSql}, current_setting('search_path')
             """
         );
 
@@ -158,7 +158,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     public Task A_reset_late_in_a_batch_never_reports_the_value_of_the_database(string batch) =>
         RunAsync(
             $"""
-            {Functions}
+            {CreateFunctionsStep}
             a logs in with -c timezone=Asia/Tokyo -c work_mem=5MB
             b: select 1
             a: {batch}
@@ -210,7 +210,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("RESET ALL")]
     [InlineData("discard all")]
     [InlineData("")]
-    public Task A_reset_query_adds_to_the_isolation(string query) =>
+    public Task Clients_stay_isolated_with_any_server_reset_query(string query) =>
         Scenario.AssertLikeDirectAsync(
             postgres.Server,
             $"""
@@ -218,7 +218,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             a: set app.tenant = 'acme'; set search_path = acme; set role $db; prepare mine as select 1
             b: select coalesce(current_setting('app.tenant', true), ''), current_setting('search_path'), current_user
             a: execute mine
-            a: {Tenant}, current_setting('search_path'), current_user
+            a: {TenantSql}, current_setting('search_path'), current_user
             a: create temp table scratch()
             a disconnects
             b: select to_regclass('scratch'), current_user
@@ -272,42 +272,42 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         );
 
     [Theory]
-    [MemberData(nameof(Newest))]
+    [MemberData(nameof(NewestVersions))]
     public async Task The_settings_of_a_login_trigger_survive_a_reset(int version)
     {
         Assert.SkipWhen(version < 17, "login triggers came with PostgreSQL 17");
         await Scenario.AssertLikeDirectAsync(
             await versions.GetAsync(version),
             $"""
-            {Functions}
+            {CreateFunctionsStep}
             admin: create function at_login() returns event_trigger language plpgsql as $$begin perform set_config('app.tenant', session_user, false); set statement_timeout = '7s'; end$$
             admin: create event trigger at_login on login execute function at_login()
             a: select run('select 1')
             a disconnects
             b: select run('set app.tenant = ''b''')
-            c: {Tenant}, current_setting('statement_timeout')
-            b: {Tenant}, current_setting('statement_timeout')
+            c: {TenantSql}, current_setting('statement_timeout')
+            b: {TenantSql}, current_setting('statement_timeout')
             """
         );
     }
 
     [Theory]
-    [MemberData(nameof(Newest))]
+    [MemberData(nameof(NewestVersions))]
     public async Task Restoring_and_resetting_add_no_values_to_the_statement_statistics(int version)
     {
         var server = await versions.GetAsync(version);
         var database = $"statistics_{Guid.NewGuid():N}";
         await server.CreateDatabaseAsync(database);
         using var admin = await RawClient.LogInAsync(server.Port, database, Users.Admin);
-        await admin.QueryAsync($"create extension pg_stat_statements; {Functions["admin: ".Length..]}");
+        await admin.QueryAsync($"create extension pg_stat_statements; {CreateFunctionsStep["admin: ".Length..]}");
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
         using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-        var texts =
+        var statementTextsSql =
             $"select query from pg_stat_statements join pg_database d on d.oid = dbid where datname = '{database}' and userid <> 10 order by 1";
         List<string> before = [];
         for (var i = 0; i < 20; i++)
         {
-            before = i == 10 ? await admin.QueryAsync(texts) : before;
+            before = i == 10 ? await admin.QueryAsync(statementTextsSql) : before;
             using var client = await RawClient.LogInAsync(
                 pooler.Port,
                 database,
@@ -328,7 +328,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             Assert.Equal([$"secret{i}"], await client.QueryAsync("show app.key"));
         }
 
-        var after = await admin.QueryAsync(texts);
+        var after = await admin.QueryAsync(statementTextsSql);
         Assert.DoesNotContain(after, text => text.Contains("secret", StringComparison.Ordinal));
         Assert.DoesNotContain(after.Except(before), text =>
             text.Contains("set", StringComparison.OrdinalIgnoreCase) && text.Length < 200

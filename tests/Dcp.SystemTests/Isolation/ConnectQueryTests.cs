@@ -32,14 +32,14 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
             await admin.ExecuteAsync(
                 "create schema shop; create table shop.orders(id int); grant all on schema shop to public; grant all on shop.orders to public"
             );
-        // An entry for each deed, and so a server of its own.
+        // Each statement gets its own entry, and therefore its own server.
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1));
         for (var i = 0; i < s_statements.Length; i++)
             config.Databases[$"shop{i}"] =
                 $"host=127.0.0.1 port={postgres.Port} dbname={database} connect_query='set search_path = shop; set app.place = ''here'''";
         await using var pooler = await DcpProcess.StartAsync(config);
 
-        List<string> lost = [];
+        List<string> failures = [];
         for (var i = 0; i < s_statements.Length; i++)
         {
             using var one = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
@@ -53,12 +53,12 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
                 ]
             );
             if (actual != "0, here")
-                lost.Add($"{s_statements[i]}: {actual}");
+                failures.Add($"{s_statements[i]}: {actual}");
         }
 
         Assert.True(
-            lost.Count == 0,
-            $"Another client's query for what connect_query has set, after\n{string.Join('\n', lost)}"
+            failures.Count == 0,
+            $"Another client's query for what connect_query has set, after\n{string.Join('\n', failures)}"
         );
     }
 

@@ -15,9 +15,9 @@ internal static class ConnectionPath
     /// <summary>
     /// The size of a pool whose clients are to share their servers. In session pooling there is nothing to share.
     /// </summary>
-    public static int PoolSize(int shared) => PoolMode == "session" ? 20 : shared;
+    public static int GetPoolSize(int sharedSize) => PoolMode == "session" ? 20 : sharedSize;
 
-    /// <summary>For what only a pooler has that shares its servers.</summary>
+    /// <summary>Skips a test that only applies to transaction pooling.</summary>
     public static void SkipUnlessShared() =>
         Assert.SkipUnless(PoolMode == "transaction", "This is about servers that are shared.");
 }

@@ -23,7 +23,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
     [InlineData("select nextval('shop.numbers')")]
     public async Task A_server_is_reset_between_users_whatever_the_SQL_analysis_found(string sql)
     {
-        var (pooler, database) = await StartAsync($"user={Users.Admin}", (PoolerConfig.AuditDelay, 3600));
+        var (pooler, database) = await StartAsync($"user={Users.Admin}", (PoolerConfig.AuditDelaySetting, 3600));
         await using var _ = pooler;
 
         await AssertCleanAsync(pooler, database, sql, Users.Trust);
@@ -32,7 +32,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
     [Fact]
     public async Task With_server_clean_always_a_server_is_reset_between_clients_of_one_user()
     {
-        var (pooler, database) = await StartAsync("server_clean_always=1", (PoolerConfig.AuditDelay, 3600));
+        var (pooler, database) = await StartAsync("server_clean_always=1", (PoolerConfig.AuditDelaySetting, 3600));
         await using var _ = pooler;
 
         await AssertCleanAsync(pooler, database, "set hidden.tenant = 'acme'; select pg_advisory_lock(7)", Users.Admin);
@@ -42,9 +42,9 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
     [MemberData(nameof(StatefulStatements))]
     public async Task The_audit_removes_and_reports_state_that_dcp_has_missed(string sql)
     {
-        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelay, 0));
+        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelaySetting, 0));
         await using var _ = pooler;
-        pooler.ExpectsFindings = true;
+        pooler.ExpectsAuditFindings = true;
 
         await AssertCleanAsync(pooler, database, sql, Users.Admin);
 
@@ -58,7 +58,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
     [Fact]
     public async Task The_audit_does_not_report_a_database_default()
     {
-        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelay, 0));
+        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelaySetting, 0));
         await using var _ = pooler;
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
             await admin.ExecuteAsync($"alter database {database} set app.region = 'north'");
@@ -81,7 +81,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
     }
 
     private async Task<(PoolerProcess Pooler, string Database)> StartAsync(
-        string keys,
+        string entryOptions,
         params (string, object)[] settings
     )
     {
@@ -98,7 +98,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
         }
 
         var config = PoolerConfig.For(postgres.Server, [("default_pool_size", 1), .. settings]);
-        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} harmless_functions=hide {keys}";
+        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} harmless_functions=hide {entryOptions}";
         return (await DcpProcess.StartAsync(config), database);
     }
 }

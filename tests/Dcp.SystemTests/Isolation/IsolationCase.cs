@@ -10,18 +10,18 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector, int number)
 {
-    private readonly Random _random = new(Seed(vector.Name, number));
+    private readonly Random _random = new(GetSeed(vector.Name, number));
     private readonly List<string> _trace = [];
 
     /// <summary>Another client's observation, which may have to wait for the server.</summary>
     private Task? _pendingObservation;
 
-    private bool _hasStartup;
+    private bool _hasStartupParameters;
 
     /// <summary>
     /// The manual's limit applies: code may reset a custom startup parameter, which looks the same as clearing it.
     /// </summary>
-    private bool _mayLoseStartup;
+    private bool _mayLoseStartupValue;
 
     /// <summary>A description of the differences; empty if there are none.</summary>
     public async Task<string> RunAsync()
@@ -34,10 +34,10 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         catch (XunitException e)
         {
             await fixture.RestartAsync();
-            var words = e.Message.Contains(RawClient.ConnectionEnded, StringComparison.Ordinal)
+            var logTail = e.Message.Contains(RawClient.ConnectionEnded, StringComparison.Ordinal)
                 ? $"\n  The pooler's last words:\n{fixture.LogTail}"
                 : "";
-            return $"{vector}/{number}\n  The client said:\n{string.Concat(_trace.Select(line => $"    {line}\n"))}{e.Message}{words}\n";
+            return $"{vector}/{number}\n  The client said:\n{string.Concat(_trace.Select(line => $"    {line}\n"))}{e.Message}{logTail}\n";
         }
     }
 
@@ -49,38 +49,38 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         await using var actor = await ConnectAsync(user);
         try
         {
-            // 0 breaks off, 1 and 2 end the connection, and the others stay.
-            var end = _random.Next(6);
-            var (preparations, requests) = GenerateRequests(mayJoin: end != 0);
+            // 0 aborts in the middle of a request, 1 and 2 disconnect, and higher values stay connected.
+            var ending = _random.Next(6);
+            var (preparations, requests) = GenerateRequests(mayJoin: ending != 0);
             foreach (var request in preparations)
                 await SendToBothAsync(actor, request);
             for (var left = _random.Next(3); left > 0; left--)
             {
-                // Nor do triggers and rules run for a replica.
-                var observerState = StateKind.All[_random.Next(StateKind.DirectlyUsableCount)];
-                if (!vector.IsHidden || observerState.Setting != "session_replication_role")
-                    await SendToBothAsync(actor, Request.Query(observerState.Sql));
+                // Triggers and rules do not run with session_replication_role = replica.
+                var extraState = StateKind.All[_random.Next(StateKind.DirectlyUsableCount)];
+                if (!vector.IsHidden || extraState.SettingName != "session_replication_role")
+                    await SendToBothAsync(actor, Request.Query(extraState.Sql));
             }
 
-            var sent = end == 0 ? _random.Next(requests.Count) : requests.Count;
-            var waits = _random.Next(2) == 0;
-            foreach (var request in requests.Take(sent))
+            var sendCount = ending == 0 ? _random.Next(requests.Count) : requests.Count;
+            var observesEarly = _random.Next(2) == 0;
+            foreach (var request in requests.Take(sendCount))
             {
                 await SendToBothAsync(actor, request);
                 // A client that already waits gets the server without a pause.
-                if (waits && actor.Direct.IsInTransaction)
+                if (observesEarly && actor.Direct.IsInTransaction)
                     _pendingObservation ??= ObserveAsync(observer, user);
             }
 
-            if (end > 2 && _mayLoseStartup)
+            if (ending > 2 && _mayLoseStartupValue)
                 await SendToBothAsync(actor, Request.Query("set app.user_id = 7"));
 
-            if (end == 0)
-                await AbortMidRequestAsync(actor, requests[sent]);
-            else if (end > 2)
+            if (ending == 0)
+                await AbortMidRequestAsync(actor, requests[sendCount]);
+            else if (ending > 2)
                 await StayIdleAsync(actor, observer, user);
             else
-                await DisconnectAsync(actor, gracefully: end == 2);
+                await DisconnectAsync(actor, gracefully: ending == 2);
         }
         catch (XunitException) when (_pendingObservation is not null)
         {
@@ -98,7 +98,7 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
     {
         if (_random.Next(4) != 0)
             return await fixture.ConnectAsync(user);
-        _hasStartup = true;
+        _hasStartupParameters = true;
         _trace.Add("(startup packet: work_mem=7MB, app.user_id=7, TimeZone=Asia/Kolkata)");
         return await fixture.ConnectAsync(
             user,
@@ -120,14 +120,18 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
                 kind = kind.WithName(SqlSpelling.RandomizeName(_random, name));
         }
 
-        _mayLoseStartup = _hasStartup && vector != LeakVector.Plain && kind.Sql is "reset all" or "reset app.user_id";
+        _mayLoseStartupValue =
+            _hasStartupParameters && vector != LeakVector.Plain && kind.Sql is "reset all" or "reset app.user_id";
         if (vector.IsHidden)
             _trace.Add($"(by way of {vector}, what follows does this: {kind.Sql})");
-        string[] all = [.. vector.Statements(kind, i).Select(sql => SqlSpelling.Randomize(_random, sql))];
-        var earlier = mayJoin ? _random.Next(all.Length) : all.Length - 1;
+        string[] all = [.. vector.CreateStatements(kind, i).Select(sql => SqlSpelling.Randomize(_random, sql))];
+        var preparationCount = mayJoin ? _random.Next(all.Length) : all.Length - 1;
         return (
-            [.. all[..earlier].Select(sql => Request.Query(sql) with { Description = SqlSpelling.Shorten(sql) })],
-            SendMode.CreateRandom(_random, vector, kind, all[earlier..])
+            [
+                .. all[..preparationCount]
+                    .Select(sql => Request.Query(sql) with { Description = SqlSpelling.Shorten(sql) }),
+            ],
+            SendMode.CreateRandom(_random, vector, kind, all[preparationCount..])
         );
     }
 
@@ -173,8 +177,8 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
             await _pendingObservation;
 
         var actual = await ObservedSession.CaptureAsync(actor.Pooled, fixture.CustomNameCount);
-        var observerState = actual.DiffForOwner(await actor.GetExpectedAsync(fixture.CustomNameCount));
-        Assert.True(observerState.Length == 0, $"  and sees of its own session afterwards:\n{observerState}");
+        var difference = actual.DiffForOwner(await actor.GetExpectedAsync(fixture.CustomNameCount));
+        Assert.True(difference.Length == 0, $"  and sees of its own session afterwards:\n{difference}");
         await DisconnectAsync(actor, gracefully: true);
     }
 
@@ -183,7 +187,7 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
     {
         if (_random.Next(3) != 0)
         {
-            Compare(
+            AssertSameSession(
                 "was there before",
                 await ObservedSession.CaptureAsync(observer.Pooled, fixture.CustomNameCount),
                 await observer.GetExpectedAsync(fixture.CustomNameCount)
@@ -192,20 +196,20 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         }
 
         using var newClient = await fixture.ConnectNewClientAsync(user);
-        Compare(
+        AssertSameSession(
             "has just come",
             await ObservedSession.CaptureAsync(newClient, fixture.CustomNameCount),
             fixture.GetFreshSession(user)
         );
     }
 
-    private static void Compare(string label, ObservedSession actual, ObservedSession expected)
+    private static void AssertSameSession(string label, ObservedSession actual, ObservedSession expected)
     {
         var difference = actual.Diff(expected);
         Assert.True(difference.Length == 0, $"  Another client, who {label}, sees of its own session:\n{difference}");
     }
 
-    /// <summary>The same in every process and for ever, which <c>HashCode</c> is not.</summary>
-    private static int Seed(string vector, int number) =>
+    /// <summary>Computes a seed that is stable across processes and releases, unlike <c>HashCode</c>.</summary>
+    private static int GetSeed(string vector, int number) =>
         Encoding.ASCII.GetBytes($"{vector}/{number}").Aggregate(17, (sum, one) => unchecked((sum * 31) + one));
 }

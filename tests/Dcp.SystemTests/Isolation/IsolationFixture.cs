@@ -8,19 +8,19 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
 {
-    /// <summary>Clients that stay, and that meet what others have left.</summary>
-    private const int LongLivedClients = 4;
+    /// <summary>The number of clients per user that stay connected and would see leaked state.</summary>
+    private const int LongLivedClientCount = 4;
 
     private readonly Dictionary<string, List<TwinClient>> _longLivedClients = [];
     private readonly Dictionary<string, ObservedSession> _freshSessions = [];
-    private readonly Dictionary<string, Stack<RawClient>> _idleDirect = [];
-    private string _pooled = "";
-    private string _direct = "";
+    private readonly Dictionary<string, Stack<RawClient>> _idleDirectClients = [];
+    private string _pooledDatabase = "";
+    private string _directDatabase = "";
     private PoolerProcess? _pooler;
     private SplittingRelay? _relay;
     private RawClient? _console;
     private IsolationFixture? _plainFixture;
-    private int _findings;
+    private int _drainedFindingCount;
 
     /// <summary>The shop lacks <see cref="ShopSchema.ImplicitCallObjects"/>.</summary>
     private bool _isPlain;
@@ -34,25 +34,25 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _direct = await postgres.CreateDatabaseAsync();
-        await using (var admin = await postgres.ConnectAsync(_direct, Users.Admin))
+        _directDatabase = await postgres.CreateDatabaseAsync();
+        await using (var admin = await postgres.ConnectAsync(_directDatabase, Users.Admin))
         {
             await admin.ExecuteAsync(
                 _isPlain
-                    ? ShopSchema.Schema
-                    : ShopSchema.Roles(Users.Trust) + ShopSchema.Schema + ShopSchema.ImplicitCallObjects
+                    ? ShopSchema.Sql
+                    : ShopSchema.FormatRolesSql(Users.Trust) + ShopSchema.Sql + ShopSchema.ImplicitCallObjects
             );
         }
 
-        // A copy, so that both have the same numbers for everything.
-        _pooled = $"{_direct}_pooled";
+        // A copy, so that both databases have the same OIDs.
+        _pooledDatabase = $"{_directDatabase}_pooled";
         await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
-            await admin.ExecuteAsync($"create database {_pooled} template {_direct}");
-        foreach (var database in (string[])[_pooled, _direct])
+            await admin.ExecuteAsync($"create database {_pooledDatabase} template {_directDatabase}");
+        foreach (var database in (string[])[_pooledDatabase, _directDatabase])
             await ChangeDirectlyAsync($"grant create on database {database} to public");
         foreach (var user in (string[])[Users.Admin, Users.Trust])
         {
-            using var client = await RawClient.LogInAsync(postgres.Port, _direct, user);
+            using var client = await RawClient.LogInAsync(postgres.Port, _directDatabase, user);
             _freshSessions[user] = await ObservedSession.CaptureAsync(client, 0);
         }
 
@@ -62,9 +62,9 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         var config = PoolerConfig.For(
             postgres.Server,
             ("pool_mode", ConnectionPath.PoolMode),
-            ("default_pool_size", ConnectionPath.PoolSize(1)),
+            ("default_pool_size", ConnectionPath.GetPoolSize(1)),
             ("query_wait_timeout", 20),
-            (PoolerConfig.AuditDelay, 0),
+            (PoolerConfig.AuditDelaySetting, 0),
             ("ignore_startup_parameters", "")
         );
         // Only one of the two fixtures splits responses, so that both kinds of arrival are covered.
@@ -84,7 +84,7 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         await using var plainFixture = _plainFixture;
         foreach (var twins in _longLivedClients.Values.SelectMany(all => all))
             await twins.DisposeAsync();
-        foreach (var client in _idleDirect.Values.SelectMany(all => all))
+        foreach (var client in _idleDirectClients.Values.SelectMany(all => all))
             client.Dispose();
         _console?.Dispose();
         if (_pooler is not null)
@@ -125,15 +125,17 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         );
     }
 
-    /// <summary>The audit's findings since the last call. It resets what it finds, so no client may see that.</summary>
+    /// <summary>
+    /// The audit's findings since the last call. The audit resets what it finds, so clients may not notice those leaks.
+    /// </summary>
     internal string[] DrainFindings()
     {
         var all = (_pooler?.Log ?? "").Split('\n');
         string[] found =
         [
-            .. all.Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Skip(_findings),
+            .. all.Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Skip(_drainedFindingCount),
         ];
-        _findings += found.Length;
+        _drainedFindingCount += found.Length;
         return found;
     }
 
@@ -141,18 +143,18 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
 
     /// <summary>A new client without a twin; its expected state is <see cref="GetFreshSession"/>.</summary>
     internal Task<RawClient> ConnectNewClientAsync(string user) =>
-        RawClient.LogInAsync(_pooler?.Port ?? postgres.Port, _pooled, user);
+        RawClient.LogInAsync(_pooler?.Port ?? postgres.Port, _pooledDatabase, user);
 
     internal async Task<TwinClient> ConnectAsync(string user, params KeyValuePair<string, string>[] startup)
     {
         var key = $"{user} {string.Join(' ', startup)}";
-        if (!_idleDirect.TryGetValue(key, out var idleDirect))
-            _idleDirect[key] = idleDirect = [];
+        if (!_idleDirectClients.TryGetValue(key, out var idleDirect))
+            _idleDirectClients[key] = idleDirect = [];
         return new(
-            await RawClient.LogInAsync(_pooler?.Port ?? postgres.Port, _pooled, user, startup),
+            await RawClient.LogInAsync(_pooler?.Port ?? postgres.Port, _pooledDatabase, user, startup),
             idleDirect.TryPop(out var direct)
                 ? direct
-                : await RawClient.LogInAsync(postgres.Port, _direct, user, startup),
+                : await RawClient.LogInAsync(postgres.Port, _directDatabase, user, startup),
             idleDirect.Push
         );
     }
@@ -163,7 +165,7 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         if (!_longLivedClients.TryGetValue(user, out var all))
         {
             _longLivedClients[user] = all = [];
-            for (var i = 0; i < LongLivedClients; i++)
+            for (var i = 0; i < LongLivedClientCount; i++)
                 all.Add(
                     await ConnectAsync(
                         user,
@@ -180,13 +182,13 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
             await all[2].SendToBothAsync(Request.Query("set timezone = 'Europe/Oslo'"));
         }
 
-        return all[number % LongLivedClients];
+        return all[number % LongLivedClientCount];
     }
 
-    /// <summary>Changes both databases, past the pooler.</summary>
+    /// <summary>Changes both databases, bypassing the pooler.</summary>
     internal async Task ChangeDirectlyAsync(string sql)
     {
-        foreach (var database in (string[])[_pooled, _direct])
+        foreach (var database in (string[])[_pooledDatabase, _directDatabase])
         {
             await using var admin = await postgres.ConnectAsync(database, Users.Admin);
             await admin.ExecuteAsync(sql);

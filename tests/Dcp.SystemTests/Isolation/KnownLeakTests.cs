@@ -12,10 +12,10 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
     /// <summary>
     /// Placeholder for a comment that is longer than the part of a statement that poolers search or keep.
     /// </summary>
-    private const string Padding = "PADDING";
+    private const string PaddingPlaceholder = "PADDING";
 
     /// <summary>Placeholder for the name of a custom setting that no client has used yet.</summary>
-    private const string Name = "NAME";
+    private const string NamePlaceholder = "NAME";
 
     [Theory]
     [InlineData("PADDING select pg_catalog.set_config('search_path', '', false); set row_security = off")]
@@ -47,7 +47,7 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
     [InlineData("do $$ begin perform set_config('statement_timeout', '777', false); end $$")]
     [InlineData("do $$ begin perform pg_advisory_lock(77); end $$")]
     [InlineData("do $$ begin perform set_config('NAME', 'acme', false); end $$")]
-    public Task A_client_cannot_hide_what_it_leaves_behind_its_own_operators(string sql) =>
+    public Task A_client_cannot_hide_session_state_with_custom_operators(string sql) =>
         AssertNoLeakAsync(
             $"""
             drop schema if exists o cascade; create schema o
@@ -61,7 +61,7 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
         );
 
     /// <summary>
-    /// A function that has been made, or changed, a moment ago past the pooler leaves nothing either.
+    /// A function that was just created or changed on a direct connection leaks no state either.
     /// </summary>
     [Fact]
     public async Task Settings_of_a_new_function_end_with_their_client()
@@ -78,9 +78,9 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
 
     private async Task AssertNoLeakAsync(string sql)
     {
-        var text = sql.Replace(Name, fixture.NextCustomName(), StringComparison.Ordinal)
-            .Replace(Padding, $"/* {new string('x', 33_000)} */", StringComparison.Ordinal);
-        using var before = await fixture.ConnectNewClientAsync(Users.Trust);
+        var text = sql.Replace(NamePlaceholder, fixture.NextCustomName(), StringComparison.Ordinal)
+            .Replace(PaddingPlaceholder, $"/* {new string('x', 33_000)} */", StringComparison.Ordinal);
+        using var earlierClient = await fixture.ConnectNewClientAsync(Users.Trust);
         await using (var client = await fixture.ConnectAsync(Users.Trust))
         {
             foreach (var line in text.Split('\n'))
@@ -89,8 +89,8 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
         }
 
         List<string> differences = [];
-        using var after = await fixture.ConnectNewClientAsync(Users.Trust);
-        foreach (var other in (RawClient[])[before, after])
+        using var laterClient = await fixture.ConnectNewClientAsync(Users.Trust);
+        foreach (var other in (RawClient[])[earlierClient, laterClient])
             differences.Add(
                 (await ObservedSession.CaptureAsync(other, fixture.CustomNameCount)).Diff(
                     fixture.GetFreshSession(Users.Trust)

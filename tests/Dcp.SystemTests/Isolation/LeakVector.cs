@@ -1,9 +1,9 @@
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>A way in which a client leaves something in its session.</summary>
-/// <param name="Sql">The statement that makes it happen; its number is that of <see cref="StateKind.All"/>, for which
-/// <see cref="ShopSchema"/> has made objects.</param>
-internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
+/// <summary>A way for a client to leave state in its session.</summary>
+/// <param name="GetSql">Builds the statement from a state kind and its index in <see cref="StateKind.All"/>, which
+/// selects the matching objects of <see cref="ShopSchema"/>.</param>
+internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetSql)
 {
     /// <summary>The statement's text does not show its effect, which is fixed in the objects of the shop.</summary>
     public bool IsHidden { get; init; } = true;
@@ -17,7 +17,7 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
     public CarrierMessage Message { get; init; }
 
     /// <summary>The name and the value of the setting are parameters of a Bind.</summary>
-    public bool Binds { get; init; }
+    public bool UsesBindParameters { get; init; }
 
     /// <summary>
     /// The vector needs an operator, a cast or a domain. See <see cref="ShopSchema.ImplicitCallObjects"/>.
@@ -25,15 +25,15 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
     public bool IsImplicitCall { get; init; }
 
     /// <summary>Number of random cases in a quick run. Vectors that differ little from others have fewer.</summary>
-    public int Cases { get; init; } = 12;
+    public int CaseCount { get; init; } = 12;
 
     /// <summary>Separates the statements that prepare a vector from each other, and from its last statement.</summary>
     private const string StepSeparator = "\n;";
 
-    private const int FewCases = 3;
+    private const int ReducedCaseCount = 3;
 
-    private static int s_objects;
-    private static int s_spares;
+    private static int s_objectCounter;
+    private static int s_spareCounter;
 
     /// <summary>Plain statements, with any names and values.</summary>
     public static LeakVector Plain { get; } = new("statement", (kind, _) => kind.Sql) { IsHidden = false };
@@ -41,7 +41,7 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
     public static IReadOnlyList<LeakVector> All { get; } =
     [
         Plain,
-        new("set_config", (kind, _) => $"select set_config('{kind.Setting}', '{kind.Value}', false)")
+        new("set_config", (kind, _) => $"select set_config('{kind.SettingName}', '{kind.Value}', false)")
         {
             IsHidden = false,
             SettingsOnly = true,
@@ -66,7 +66,7 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
         new("cast", (_, i) => $"select (row(1)::shop.type{i})::int") { IsImplicitCall = true },
         new("aggregate", (_, i) => $"select shop.g{i}(k) from generate_series(1, 2) k"),
         new("update_pg_settings", (kind, _) =>
-            $"update pg_settings set setting = '{kind.Value}' where name ilike '{kind.Setting}'"
+            $"update pg_settings set setting = '{kind.Value}' where name ilike '{kind.SettingName}'"
         )
         {
             SettingsOnly = true,
@@ -78,7 +78,7 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
         new("with_query", (_, i) => $"with done as materialized (select shop.f{i}()) select * from done"),
         new("returning", (_, i) => $"insert into shop.plain values (1) returning shop.f{i}()"),
         new("order_by", (_, i) => $"select 1 order by shop.f{i}()"),
-        new("function_call_message", (kind, _) => $"set_config({kind.Setting}, {kind.Value}, false)")
+        new("function_call_message", (kind, _) => $"set_config({kind.SettingName}, {kind.Value}, false)")
         {
             SettingsOnly = true,
             Message = CarrierMessage.FunctionCall,
@@ -86,17 +86,18 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
         .. CreateObjectVectors()
             .Concat(CreateBodyVectors())
             .Concat(CreateDdlVectors())
-            .Select(vector => vector with { Cases = FewCases }),
+            .Select(vector => vector with { CaseCount = ReducedCaseCount }),
     ];
 
-    /// <summary>The statements that prepare the vector, and last the one that leaves something.</summary>
-    public string[] Statements(StateKind kind, int i)
+    /// <summary>The statements that prepare the vector, and last the one that leaves the state.</summary>
+    public string[] CreateStatements(StateKind kind, int i)
     {
-        var sql = Sql(kind, i).Replace("NEW", $"made{Interlocked.Increment(ref s_objects)}", StringComparison.Ordinal);
+        var sql = GetSql(kind, i)
+            .Replace("NEW", $"made{Interlocked.Increment(ref s_objectCounter)}", StringComparison.Ordinal);
         if (sql.Contains("SPARE", StringComparison.Ordinal))
             sql = sql.Replace(
                 "SPARE",
-                $"spare{Interlocked.Increment(ref s_spares) % ShopSchema.SpareFunctionCount}",
+                $"spare{Interlocked.Increment(ref s_spareCounter) % ShopSchema.SpareFunctionCount}",
                 StringComparison.Ordinal
             );
         return sql.Split(StepSeparator);
@@ -111,17 +112,17 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
             new("argument_default", (_, i) => $"select shop.defaulted{i}()"),
             new("deferred_trigger", (_, i) => $"insert into shop.deferred{i} values (1)"),
             new("call_by_dot", (_, i) => $"select (1).dotted{i}"),
-            new("name_that_is_cut", (_, i) => $"select shop.{ShopSchema.LongName(i)}_and_more()"),
+            new("name_that_is_cut", (_, i) => $"select shop.{ShopSchema.GetLongName(i)}_and_more()"),
             new("name_in_quotes", (_, i) => $"select shop.\"Größe; {i}\"()"),
             new("explain_analyze_insert", (_, i) =>
                 $"explain (analyze, costs off, timing off, summary off) insert into shop.b{i} (id) values (1)"
             ),
             new("sql_prepare", (_, i) => $"prepare NEW as select shop.f{i}() + 1{StepSeparator}execute NEW"),
-            new("bound_values", (one, _) => $"select set_config('{one.Setting}', '{one.Value}', false)")
+            new("bound_values", (one, _) => $"select set_config('{one.SettingName}', '{one.Value}', false)")
             {
                 IsHidden = false,
                 SettingsOnly = true,
-                Binds = true,
+                UsesBindParameters = true,
             },
         ];
 
@@ -199,11 +200,11 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> Sql)
             ),
         ];
 
-    private static LeakVector FromNewRoutine(string name, string routine, string use)
+    private static LeakVector FromNewRoutine(string name, string routine, string useSql)
     {
         var end = routine.StartsWith("function", StringComparison.Ordinal) ? "return 1; end" : "end";
         return new(name, (one, _) =>
-            $"create or replace {routine} language plpgsql as $$ begin {one.FunctionSql}; {end} $${StepSeparator}{use}"
+            $"create or replace {routine} language plpgsql as $$ begin {one.FunctionSql}; {end} $${StepSeparator}{useSql}"
         )
         {
             IsHidden = false,

@@ -10,26 +10,26 @@ public sealed class LeakVectorTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-            await admin.ExecuteAsync(ShopSchema.Schema + ShopSchema.ImplicitCallObjects);
+            await admin.ExecuteAsync(ShopSchema.Sql + ShopSchema.ImplicitCallObjects);
         using var client = await RawClient.LogInAsync(postgres.Port, database, Users.Trust);
         var fresh = await ObservedSession.CaptureAsync(client, 0);
         List<string> ineffective = [];
         foreach (var vector in LeakVector.All)
         {
-            foreach (var kind in StateKind.Samples.Where(kind => kind.Setting is not null || !vector.SettingsOnly))
+            foreach (var kind in StateKind.Samples.Where(kind => kind.SettingName is not null || !vector.SettingsOnly))
             {
                 var response = await client.QueryAsync(
                     SendMode.CreateSimple(vector, kind, StateKind.All.IndexOf(kind))
                 );
                 var observed = await ObservedSession.CaptureAsync(client, 0);
-                var mark = kind.Setting is null ? "advisory lock" : $"{kind.Setting} = ";
-                if (!observed.Diff(fresh).Contains(mark, StringComparison.Ordinal))
+                var expectedText = kind.SettingName is null ? "advisory lock" : $"{kind.SettingName} = ";
+                if (!observed.Diff(fresh).Contains(expectedText, StringComparison.Ordinal))
                     ineffective.Add($"{vector}, {kind.Sql}: {string.Join(", ", response)}");
                 Assert.Empty(await client.QueryAsync("discard all"));
             }
         }
 
-        // Settings that no module has defined are not in the list that is updated.
+        // Custom settings are not in pg_settings, so that UPDATE has no effect.
         Assert.Equal(["update_pg_settings, set hidden.tenant = 'acme': "], ineffective);
     }
 }

@@ -7,8 +7,8 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 public sealed class LoginParametersTests(PostgresFixture postgres)
 {
-    private const string Before = "Europe/Berlin";
-    private const string After = "Asia/Tokyo";
+    private const string OldTimeZone = "Europe/Berlin";
+    private const string NewTimeZone = "Asia/Tokyo";
 
     [Theory]
     [InlineData("RELOAD")]
@@ -19,12 +19,12 @@ public sealed class LoginParametersTests(PostgresFixture postgres)
         var (blue, green) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
         await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
         await admin.ExecuteAsync(
-            $"alter database {blue} set timezone = '{Before}'; alter database {green} set timezone = '{After}'"
+            $"alter database {blue} set timezone = '{OldTimeZone}'; alter database {green} set timezone = '{NewTimeZone}'"
         );
         var config = PoolerConfig.For(postgres.Server);
         config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={blue}";
         await using var pooler = await DcpProcess.StartAsync(config);
-        await AssertLoginParametersAsync(pooler, Before);
+        await AssertLoginParametersAsync(pooler, OldTimeZone);
 
         if (command == "RELOAD")
         {
@@ -33,13 +33,13 @@ public sealed class LoginParametersTests(PostgresFixture postgres)
         }
         else
         {
-            await admin.ExecuteAsync($"alter database {blue} set timezone = '{After}'");
+            await admin.ExecuteAsync($"alter database {blue} set timezone = '{NewTimeZone}'");
         }
 
         (await pooler.ConsoleAsync(command)).EnsureSuccess();
 
-        // An application connects its whole pool before it asks anything.
-        await AssertLoginParametersAsync(pooler, After);
+        // An application connects its whole pool before it sends a query.
+        await AssertLoginParametersAsync(pooler, NewTimeZone);
     }
 
     private static async Task AssertLoginParametersAsync(PoolerProcess pooler, string expected)

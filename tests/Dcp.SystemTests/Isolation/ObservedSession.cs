@@ -5,7 +5,7 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>All that a client can see of its session, a line for each thing.</summary>
 internal sealed class ObservedSession
 {
-    /// <summary>The first request says nothing that a pooler could take for a reason to tidy up.</summary>
+    /// <summary>The first query, which contains nothing that could make a pooler reset the session.</summary>
     private const string PlainSql =
         "select count(*), date '2026-02-03', 0.1::float8 + 0.2, '\\x41'::bytea, interval '1 day 2 hours' from orders";
 
@@ -15,8 +15,8 @@ internal sealed class ObservedSession
 
     private ObservedSession(IEnumerable<string> lines) => _lines = [.. lines];
 
-    /// <param name="names">Number of custom settings with a fresh name so far.</param>
-    public static async Task<ObservedSession> CaptureAsync(RawClient client, int names)
+    /// <param name="customNameCount">Number of custom settings with a fresh name so far.</param>
+    public static async Task<ObservedSession> CaptureAsync(RawClient client, int customNameCount)
     {
         var ordinary = await client.QueryAsync(PlainSql);
         Assert.False(
@@ -24,14 +24,14 @@ internal sealed class ObservedSession
             $"A client that only wants to look is told: {string.Join(", ", ordinary)}"
         );
         var write = await client.QueryAsync("update public.orders set id = id where id = 1");
-        var session = await client.QueryAsync(BuildSessionSql(names));
-        var sequence = await client.QueryAsync("select pg_catalog.lastval() > 0");
-        var current = await client.QueryAsync("select pg_catalog.currval('shop.numbers') > 0");
+        var session = await client.QueryAsync(BuildSessionSql(customNameCount));
+        var lastval = await client.QueryAsync("select pg_catalog.lastval() > 0");
+        var currval = await client.QueryAsync("select pg_catalog.currval('shop.numbers') > 0");
         return new([
             $"an ordinary query = {string.Join(", ", ordinary)}",
             $"an ordinary update = {string.Join(", ", write)}",
-            $"lastval = {string.Join(", ", sequence)}",
-            $"currval = {string.Join(", ", current)}",
+            $"lastval = {string.Join(", ", lastval)}",
+            $"currval = {string.Join(", ", currval)}",
             .. session.Select(line => WithoutOrigin(line, client)),
             .. client.Parameters.Select(parameter => $"told {parameter.Key} = {parameter.Value}"),
         ]);
@@ -56,7 +56,7 @@ internal sealed class ObservedSession
         );
 
     /// <summary>
-    /// The same for the client itself, which may only lose what the <see cref="DocumentedLimits"/> allows.
+    /// Compares the session of the state's owner, ignoring the losses that <see cref="DocumentedLimits"/> allows.
     /// </summary>
     public string DiffForOwner(ObservedSession expected)
     {
@@ -67,8 +67,7 @@ internal sealed class ObservedSession
     private ObservedSession Without(HashSet<string> keys) => new(_lines.Where(line => !keys.Contains(GetKey(line))));
 
     /// <summary>
-    /// Parameters that the database reports are given back by a pooler with SET: their values count, not where these
-    /// are from.
+    /// Removes the source of a reported parameter. A pooler restores those with SET, so only the value counts.
     /// </summary>
     private static string WithoutOrigin(string line, RawClient client) =>
         line.EndsWith(SetByClientSuffix, StringComparison.Ordinal)
@@ -84,7 +83,7 @@ internal sealed class ObservedSession
     /// packet counts like one that was set later. A prepared statement is compared by its own text, not by that of its
     /// whole request.
     /// </summary>
-    private static string BuildSessionSql(int names) =>
+    private static string BuildSessionSql(int customNameCount) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"""
@@ -92,7 +91,7 @@ internal sealed class ObservedSession
                 where not (name like '%.%' and source = 'default')
             union all select 'custom setting ' || name || ' = ' || pg_catalog.current_setting(name, true) from (
                 select prefix || '.' || word from pg_catalog.unnest(array['hidden', 'app']) prefix, pg_catalog.unnest(array['tenant', 'user_id']) word
-                union all select 'app.fresh' || i from pg_catalog.generate_series(1, {names}) i) custom(name) where pg_catalog.current_setting(name, true) <> ''
+                union all select 'app.fresh' || i from pg_catalog.generate_series(1, {customNameCount}) i) custom(name) where pg_catalog.current_setting(name, true) <> ''
             union all select 'current user = ' || current_user
             union all select 'session user = ' || session_user
             union all select 'role = ' || pg_catalog.current_setting('role')

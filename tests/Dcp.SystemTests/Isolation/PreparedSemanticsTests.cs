@@ -11,12 +11,12 @@ namespace Dcp.SystemTests.Isolation;
 /// Each line of a script is a request of client a, b or c, or of x, which bypasses the pooler. A request is a query, or
 /// a batch of steps with | between them: "parse NAME SQL", "describe NAME", "run NAME VALUES", or SQL for the unnamed
 /// statement. Requests with » between them are sent together. The line "move" removes the server's statements, as if
-/// the clients got another one.
+/// the clients had moved to another server.
 /// </remarks>
 public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFixture servers)
     : IClassFixture<TwoServerFixture>
 {
-    private const string Schema = """
+    private const string SchemaSql = """
         drop schema if exists one, two cascade; create schema one; create schema two;
         create table one.t(k int); insert into one.t values (1);
         create table two.t(k text, more text); insert into two.t values ('1', 'two');
@@ -27,21 +27,21 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
         create function forget() returns void language plpgsql as $$ begin deallocate all; end $$
         """;
 
-    private const string Midnight = "select extract(epoch from timestamptz '2024-03-01 00:00')";
-    private const string Overload = "create function f(int) returns text language sql as $$ select 'int' $$";
+    private const string MidnightSql = "select extract(epoch from timestamptz '2024-03-01 00:00')";
+    private const string OverloadSql = "create function f(int) returns text language sql as $$ select 'int' $$";
 
     private static readonly Dictionary<string, string> s_scripts = new()
     {
         ["an overload through the pooler"] = $"""
             a: parse s select f(1) | run s
-            c: {Overload}
+            c: {OverloadSql}
             b: parse s select f(1) | run s
             a: run s
             a: parse again select f(1) | run again | run s
             """,
         ["an overload that bypasses the pooler"] = $"""
             a: parse s select f(1) | run s
-            x: {Overload}
+            x: {OverloadSql}
             b: parse s select f(1)
             b: run s
             """,
@@ -132,17 +132,17 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
             """,
         ["a new search_path applies the new time zone"] = $"""
             a: set timezone to 'UTC'
-            a: parse s {Midnight}
+            a: parse s {MidnightSql}
             b: set timezone to 'UTC'
-            b: parse s {Midnight}
+            b: parse s {MidnightSql}
             a: set timezone to 'Asia/Tokyo'; set search_path to one
             a: run s
             a: set timezone to 'UTC'; set search_path to default
             b: run s
             """,
         ["another client's time zone after a change of the table"] = $"""
-            a: parse s {Midnight} from basket
-            b: parse s {Midnight} from basket
+            a: parse s {MidnightSql} from basket
+            b: parse s {MidnightSql} from basket
             a: set timezone to 'Asia/Tokyo'
             a: run s
             x: alter table basket add note text
@@ -150,24 +150,24 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
             b: run s
             """,
         ["a time zone in the same batch"] = $"""
-            a: parse s {Midnight}
+            a: parse s {MidnightSql}
             move
-            a: set timezone to 'Asia/Tokyo' | run s | {Midnight}
-            b: set timezone to 'Asia/Tokyo' | parse s {Midnight}
+            a: set timezone to 'Asia/Tokyo' | run s | {MidnightSql}
+            b: set timezone to 'Asia/Tokyo' | parse s {MidnightSql}
             b: reset timezone
             move
             b: run s
             a: run s
             """,
         ["a time zone in the same pipeline"] = $"""
-            a: parse s {Midnight}
+            a: parse s {MidnightSql}
             a: set timezone to 'Asia/Tokyo' » run s
-            b: parse s {Midnight}
+            b: parse s {MidnightSql}
             move
-            b: set timezone to 'Asia/Tokyo' » run s » {Midnight}
-            c: parse s {Midnight}
+            b: set timezone to 'Asia/Tokyo' » run s » {MidnightSql}
+            c: parse s {MidnightSql}
             move
-            c: set timezone to 'Europe/Paris' » run s » {Midnight}
+            c: set timezone to 'Europe/Paris' » run s » {MidnightSql}
             """,
         ["a name of both SQL and the protocol"] = """
             a: prepare s as select 1
@@ -186,27 +186,27 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
             a: rollback
             """,
         ["an error under the earlier time zone"] = $"""
-            a: parse s {Midnight} from basket
+            a: parse s {MidnightSql} from basket
             a: set timezone to 'Asia/Tokyo'
             x: alter table basket rename to gone
             a: begin; savepoint before
             a: run s
             a: rollback to before
-            a: {Midnight}
+            a: {MidnightSql}
             a: commit
             """,
         ["EXECUTE under another time zone"] = $"""
-            a: parse s {Midnight}
+            a: parse s {MidnightSql}
             a: set timezone to 'Asia/Tokyo'
             a: execute s
-            a: {Midnight}
+            a: {MidnightSql}
             """,
         ["a time zone that is rolled back"] = $"""
             a: begin; savepoint before; set local timezone to 'Asia/Tokyo'; rollback to before
-            a: parse s {Midnight} | run s
+            a: parse s {MidnightSql} | run s
             a: commit
             b: set timezone to 'Asia/Tokyo'
-            b: parse s {Midnight} | run s
+            b: parse s {MidnightSql} | run s
             a: run s
             """,
     };
@@ -215,7 +215,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public Task A_statement_means_what_its_client_prepared(string name) => CompareAsync(s_scripts[name]);
+    public Task A_prepared_statement_behaves_as_on_a_direct_connection(string name) => CompareAsync(s_scripts[name]);
 
     [Theory]
     [InlineData("at = 'now'")]
@@ -223,7 +223,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
     [InlineData("at = any($${now}$$)")]
     [InlineData(@"at = E'n\x6fw'")]
     [InlineData("at = lower('[now,)'::tstzrange)")]
-    public Task Each_client_has_the_time_of_its_own_Parse(string condition) =>
+    public Task A_now_literal_keeps_the_time_of_each_client_s_Parse(string condition) =>
         CompareAsync(
             $"""
             a: insert into mark values (now(), 1) | parse s select k from mark where {condition}
@@ -242,7 +242,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
     [InlineData("select enter('search_path', '{0}')")]
     [InlineData("do $$ begin set local search_path to {0}; end $$")]
     [InlineData("update pg_settings set setting = '{0}' where name = 'search_path'")]
-    public Task Each_client_sees_the_table_in_its_local_search_path(string set) =>
+    public Task Each_client_sees_the_table_in_its_local_search_path(string setSql) =>
         CompareAsync(
             string.Join(
                 '\n',
@@ -250,7 +250,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
                 from client in (string[])["a", "b"]
                 select $"""
                 {client}: begin
-                {client}: {string.Format(null, set, client == "a" ? "one" : "two")}
+                {client}: {string.Format(null, setSql, client == "a" ? "one" : "two")}
                 {client}: parse s{turn} select * from t where k = $1 | run s{turn} 1 | run s0 1
                 {client}: rollback
                 """
@@ -258,7 +258,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
         );
 
     [Theory]
-    [InlineData("timezone", "Asia/Tokyo", Midnight)]
+    [InlineData("timezone", "Asia/Tokyo", MidnightSql)]
     [InlineData("timezone_abbreviations", "Australia", "select extract(epoch from timestamptz '2024-03-01 00:00 EST')")]
     [InlineData("datestyle", "dmy", "select extract(month from date '5/6/2024')")]
     [InlineData("intervalstyle", "sql_standard", "select extract(epoch from interval '-1 2:00')")]
@@ -329,14 +329,14 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
 
     private async Task<string> RunScenarioAsync(int port, string script)
     {
-        var database = await servers.EmptyDatabaseAsync();
+        var database = await servers.ResetDatabaseAsync();
         using var a = await RawClient.LogInAsync(port, database, Users.Admin);
         using var b = await RawClient.LogInAsync(port, database, Users.Admin);
         using var c = await RawClient.LogInAsync(port, database, Users.Admin);
         using var x = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
         using var other = await RawClient.LogInAsync(port, database, Users.Admin);
         using var holder = await RawClient.LogInAsync(port, database, Users.Admin);
-        Assert.Empty(await other.QueryAsync(Schema));
+        Assert.Empty(await other.QueryAsync(SchemaSql));
         await holder.QueryAsync("begin");
 
         Dictionary<char, RawClient> clients = new()

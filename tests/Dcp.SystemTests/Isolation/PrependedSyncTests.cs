@@ -6,9 +6,9 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>Settings travel in front of a client's request, on the one server that all clients share here.</summary>
 public sealed class PrependedSyncTests(PostgresFixture postgres)
 {
-    private const string Tenant = "select current_setting('app.tenant', true)";
+    private const string TenantSql = "select current_setting('app.tenant', true)";
 
-    private const string Schema = """
+    private const string SchemaSql = """
         create table notes(who text);
         create function enter(who text, divisor int) returns int language plpgsql
             as $$begin perform set_config('app.tenant', who, false); return 1 / divisor; end$$;
@@ -26,14 +26,18 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         await using var pooler = await StartAsync();
         using var anna = await pooler.LogInAsync();
         using var ben = await pooler.LogInAsync();
-        await anna.QueryAsync(Extended("select enter('anna', 1)"));
-        await ben.QueryAsync(Extended("select enter('ben', 1)"));
+        await anna.QueryAsync(ExtendedQuery("select enter('anna', 1)"));
+        await ben.QueryAsync(ExtendedQuery("select enter('ben', 1)"));
 
-        Assert.StartsWith("error 22", Assert.Single(await anna.QueryAsync(Extended(sql))), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "error 22",
+            Assert.Single(await anna.QueryAsync(ExtendedQuery(sql))),
+            StringComparison.Ordinal
+        );
 
-        Assert.Equal(["anna"], await anna.QueryAsync(Extended(Tenant)));
-        Assert.Equal(["ben"], await ben.QueryAsync(Extended(Tenant)));
-        var pipeline = await anna.QueryAsync(Request.Pipeline([Extended(sql), Extended(Tenant)]));
+        Assert.Equal(["anna"], await anna.QueryAsync(ExtendedQuery(TenantSql)));
+        Assert.Equal(["ben"], await ben.QueryAsync(ExtendedQuery(TenantSql)));
+        var pipeline = await anna.QueryAsync(Request.Pipeline([ExtendedQuery(sql), ExtendedQuery(TenantSql)]));
         Assert.Equal("anna", pipeline[^1]);
     }
 
@@ -51,7 +55,7 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         await ben.QueryAsync($"drop role {role}");
 
         const string insert = "insert into notes values (current_user)";
-        var response = await anna.QueryAsync(extended ? Extended(insert) : Request.Query($"rollback; {insert}"));
+        var response = await anna.QueryAsync(extended ? ExtendedQuery(insert) : Request.Query($"rollback; {insert}"));
 
         Assert.Equal(RawClient.ConnectionEnded, response[^1]);
         Assert.Equal(["0"], await ben.QueryAsync("select count(*) from notes"));
@@ -82,23 +86,23 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         await ben.QueryAsync(
             "set default_transaction_read_only = on; set default_transaction_isolation = serializable"
         );
-        foreach (var form in (Func<string, Request>[])[Request.Query, Extended])
+        foreach (var toRequest in (Func<string, Request>[])[Request.Query, ExtendedQuery])
         {
-            Assert.Empty(await anna.QueryAsync(form("vacuum notes")));
+            Assert.Empty(await anna.QueryAsync(toRequest("vacuum notes")));
             Assert.Equal(
                 ["serializable"],
-                await ben.QueryAsync(form("select current_setting('transaction_isolation')"))
+                await ben.QueryAsync(toRequest("select current_setting('transaction_isolation')"))
             );
-            Assert.Empty(await anna.QueryAsync(form("do $$begin commit; end$$")));
+            Assert.Empty(await anna.QueryAsync(toRequest("do $$begin commit; end$$")));
             Assert.StartsWith(
                 "error 25006",
-                (await ben.QueryAsync(form("insert into notes values ('')")))[0],
+                (await ben.QueryAsync(toRequest("insert into notes values ('')")))[0],
                 StringComparison.Ordinal
             );
-            Assert.Empty(await anna.QueryAsync(form("begin isolation level repeatable read")));
-            Assert.Empty(await anna.QueryAsync(form("rollback")));
-            Assert.Equal(["5MB"], await anna.QueryAsync(form("show work_mem")));
-            Assert.Equal(["4MB"], await ben.QueryAsync(form("show work_mem")));
+            Assert.Empty(await anna.QueryAsync(toRequest("begin isolation level repeatable read")));
+            Assert.Empty(await anna.QueryAsync(toRequest("rollback")));
+            Assert.Equal(["5MB"], await anna.QueryAsync(toRequest("show work_mem")));
+            Assert.Equal(["4MB"], await ben.QueryAsync(toRequest("show work_mem")));
         }
     }
 
@@ -111,7 +115,7 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         await anna.QueryAsync(@"set app.tenant = 'a\b'");
         await ben.QueryAsync("set client_encoding = latin1; set standard_conforming_strings = off");
 
-        Assert.Equal([@"a\b|1|2"], await anna.QueryAsync($@"{Tenant}, length('ü'), length('\n')"));
+        Assert.Equal([@"a\b|1|2"], await anna.QueryAsync($@"{TenantSql}, length('ü'), length('\n')"));
         Assert.Equal(["2"], await ben.QueryAsync("select length('ü')"));
     }
 
@@ -124,7 +128,7 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         await ben.QueryAsync("set statement_timeout = '200ms'");
         await ben.QueryAsync("select 1");
 
-        Assert.Equal(["done"], await anna.QueryAsync(Extended("select 'done' from pg_sleep(0.4)")));
+        Assert.Equal(["done"], await anna.QueryAsync(ExtendedQuery("select 'done' from pg_sleep(0.4)")));
     }
 
     [Fact]
@@ -134,9 +138,9 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         using var anna = await pooler.LogInAsync();
         using var ben = await pooler.LogInAsync();
         for (var i = 0; i < 3; i++)
-            await anna.QueryAsync(Extended("select run('select 1')"));
+            await anna.QueryAsync(ExtendedQuery("select run('select 1')"));
 
-        await anna.QueryAsync(Extended("select run('set work_mem = 5120; set secret.name = 7')"));
+        await anna.QueryAsync(ExtendedQuery("select run('set work_mem = 5120; set secret.name = 7')"));
 
         Assert.Equal(
             ["4MB|"],
@@ -145,7 +149,7 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         Assert.Equal(["5MB"], await anna.QueryAsync("show work_mem"));
     }
 
-    /// <summary>The second time dcp answers, and the client sees no difference from the database.</summary>
+    /// <summary>On a repeat, dcp responds without a server, exactly as the database would.</summary>
     [Theory]
     [InlineData("discard all")]
     [InlineData("SELECT pg_advisory_unlock_all();\nCLOSE ALL;\nUNLISTEN *;\nRESET ALL;")]
@@ -177,14 +181,14 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         Assert.Equal(await direct.QueryAsync(stateQuery), await anna.QueryAsync(stateQuery));
     }
 
-    private static Request Extended(string sql) =>
+    private static Request ExtendedQuery(string sql) =>
         Request.Create(sql, 1, Send.Parse("", sql), Send.Bind(""), Send.Execute, Send.Sync);
 
     private async Task<TestPooler> StartAsync()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-            await admin.ExecuteAsync(Schema);
+            await admin.ExecuteAsync(SchemaSql);
 
         // A server that was idle gets an intercepted request, which the other isolation tests cover.
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("ignore_startup_parameters", ""));

@@ -7,7 +7,9 @@ using Dcp.Wire;
 
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>A client that sends bytes as they are, in whatever pieces, and reads answers as lines of text.</summary>
+/// <summary>
+/// A client that sends bytes as they are, in whatever pieces, and returns responses as lines of text.
+/// </summary>
 internal sealed class RawClient : IDisposable
 {
     /// <summary>The last line of a response when there will be no other.</summary>
@@ -77,18 +79,18 @@ internal sealed class RawClient : IDisposable
     /// </summary>
     public async Task<List<string>> ReceiveAsync(int responseCount)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(ResponseTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(ResponseTimeout);
         while (_readyCount < responseCount)
         {
             var length = 0;
             try
             {
-                length = await _socket.ReceiveAsync(_buffer, limit.Token);
+                length = await _socket.ReceiveAsync(_buffer, timeout.Token);
             }
             catch (SocketException)
             {
-                // Reset: the end as well.
+                // A connection reset also counts as the end of the connection.
             }
             catch (OperationCanceledException)
             {

@@ -25,7 +25,7 @@ internal sealed record Request(string Description, byte[] Bytes, int ResponseCou
         return new(description, output.WrittenSpan.ToArray(), responseCount);
     }
 
-    /// <summary>All of them in one go, as one request.</summary>
+    /// <summary>Joins requests, so that they are sent together.</summary>
     public static Request Pipeline(IEnumerable<Request> requests)
     {
         Request[] all = [.. requests];

@@ -7,18 +7,18 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 public sealed class RestoreTests(PostgresFixture postgres)
 {
-    private const string Role = $"create role $db; grant $db to {Users.Trust}";
+    private const string CreateRoleSql = $"create role $db; grant $db to {Users.Trust}";
 
     [Theory]
     [InlineData($"revoke $db from {Users.Trust}")]
     [InlineData("drop role $db")]
     [InlineData("alter role $db rename to $db_old")]
-    [InlineData($"alter role $db rename to $db_old; {Role}")]
-    [InlineData($"drop role $db; {Role}")]
-    public Task A_new_client_gets_a_role_only_as_it_is_now(string change) =>
+    [InlineData($"alter role $db rename to $db_old; {CreateRoleSql}")]
+    [InlineData($"drop role $db; {CreateRoleSql}")]
+    public Task A_revoked_dropped_or_renamed_role_is_checked_again_for_new_clients(string change) =>
         RunAsync(
             $"""
-            admin: {Role}
+            admin: {CreateRoleSql}
             a logs in with -c role=$db
             b logs in with -c role=$db
             a: begin
@@ -39,7 +39,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     public Task A_revoked_setting_is_rejected_for_new_clients() =>
         RunAsync(
             $"""
-            admin: {Role}; grant set on parameter session_replication_role to $db
+            admin: {CreateRoleSql}; grant set on parameter session_replication_role to $db
             a: set session_replication_role = replica
             b logs in with -c session_replication_role=replica
             b: show session_replication_role
@@ -90,7 +90,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     public Task A_privileged_startup_parameter_can_be_changed_and_reset_under_any_role() =>
         RunAsync(
             $"""
-            admin: {Role}; grant set on parameter session_replication_role to $db; create role $db_guest role {Users.Trust}
+            admin: {CreateRoleSql}; grant set on parameter session_replication_role to $db; create role $db_guest role {Users.Trust}
             a logs in with -c session_replication_role=replica
             a: do $$begin set session_replication_role = origin; end$$
             a: show session_replication_role

@@ -14,18 +14,18 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
 {
     private readonly Dictionary<string, RawClient> _clients = [];
 
-    /// <param name="keys">Further keys of the database entry.</param>
+    /// <param name="entryOptions">Further keys of the database entry.</param>
     public static async Task AssertLikeDirectAsync(
         PostgresServer server,
         string script,
         int poolSize = 1,
-        string keys = "",
+        string entryOptions = "",
         params (string, object)[] settings
     )
     {
         var config = PoolerConfig.For(server, [("default_pool_size", poolSize), .. settings]);
         config.Settings.Remove("ignore_startup_parameters");
-        config.Databases["*"] += $" {keys}";
+        config.Databases["*"] += $" {entryOptions}";
         await using var pooler = await DcpProcess.StartAsync(config);
         var direct = await RunAsync(server, server.Port, script);
         Assert.Equal(direct, await RunAsync(server, pooler.Port, script));
@@ -56,12 +56,12 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
             ? Request.Create(
                 sql,
                 1,
-                [.. sql.Split('»', StringSplitOptions.RemoveEmptyEntries).SelectMany(Batch), Send.Sync]
+                [.. sql.Split('»', StringSplitOptions.RemoveEmptyEntries).SelectMany(CreateBatchMessages), Send.Sync]
             )
             : Request.Query(sql);
 
     /// <summary>A COPY gets one bad row, behind the Sync that libpq always sends.</summary>
-    private static IEnumerable<Action<System.Buffers.IBufferWriter<byte>>> Batch(string sql) =>
+    private static IEnumerable<Action<System.Buffers.IBufferWriter<byte>>> CreateBatchMessages(string sql) =>
         sql.EndsWith("from stdin", StringComparison.Ordinal)
             ?
             [
@@ -87,12 +87,12 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
         if (!_clients.TryGetValue(name, out var client))
         {
             var options = rest.StartsWith(':') ? "" : rest[" logs in with ".Length..];
-            var (to, user) =
+            var (targetPort, user) =
                 name == "admin" ? (server.Port, Users.Admin) : (port, name == "root" ? Users.Admin : Users.Trust);
             try
             {
                 _clients[name] = client = await RawClient.LogInAsync(
-                    to,
+                    targetPort,
                     database,
                     user,
                     new KeyValuePair<string, string>("options", options)

@@ -10,8 +10,8 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 internal static class SendMode
 {
-    /// <summary><c>set_config</c> in every PostgreSQL.</summary>
-    private const int SetConfig = 2078;
+    /// <summary>The OID of <c>set_config</c>, which is the same in every PostgreSQL.</summary>
+    private const int SetConfigOid = 2078;
 
     private static readonly Request s_begin = Request.Query("begin");
     private static readonly Request s_commit = Request.Query("commit");
@@ -19,9 +19,10 @@ internal static class SendMode
     private static readonly Request s_failure = Request.Query("select 1 / 0");
 
     /// <summary>
-    /// Rules for reading texts, each with a statement that hides its neighbours from a reader with other rules.
+    /// Settings that change how SQL is lexed, each with a statement that hides its neighbours from a lexer with other
+    /// rules.
     /// </summary>
-    private static readonly (string? Rules, string Decoy)[] s_dialects =
+    private static readonly (string? SetupSql, string Decoy)[] s_dialects =
     [
         (null, @"select '\'"),
         (null, @"select E'\''"),
@@ -59,7 +60,7 @@ internal static class SendMode
     ];
 
     /// <summary>Requests that are sent one after the other.</summary>
-    /// <param name="statements">The last one leaves something, and the others prepare it.</param>
+    /// <param name="statements">The last statement leaves the state, and the others prepare for it.</param>
     /// <param name="isPostgres">The database has PostgreSQL's settings and encodings, which drivers' habits
     /// use.</param>
     public static IReadOnlyList<Request> CreateRandom(
@@ -70,37 +71,37 @@ internal static class SendMode
         bool isPostgres = true
     )
     {
-        var (rules, decoy) = s_dialects[isPostgres ? random.Next(s_dialects.Length) : 0];
+        var (setupSql, decoy) = s_dialects[isPostgres ? random.Next(s_dialects.Length) : 0];
         // In a failed transaction, dcp answers the Bind of a statement that code has deallocated with 25P02, not 26000.
         var maxRuns = kind.Sql == "deallocate all" && vector != LeakVector.Plain ? 1 : 3;
-        var alone =
+        var mainRequest =
             vector.Message == CarrierMessage.FunctionCall ? CreateFunctionCall(kind)
-            : vector.Binds ? CreateBoundSetConfig(random, kind)
+            : vector.UsesBindParameters ? CreateBoundSetConfig(random, kind)
             : statements.Length > 1 ? CreateMultiStatement(random, statements)
-            : Statement(random, statements[0], decoy, vector.Message == CarrierMessage.CopyData, maxRuns);
+            : CreateStatement(random, statements[0], decoy, vector.Message == CarrierMessage.CopyData, maxRuns);
         Request[] all = random.Next(20) switch
         {
-            0 or 1 or 2 or 3 => [s_begin, alone, s_commit],
-            4 => [s_begin, alone, s_rollback],
-            5 => [s_begin, Request.Query("savepoint here"), alone, Request.Query("rollback to here"), s_commit],
-            6 or 7 => [s_begin, alone, s_commit, s_failure],
-            8 => [s_begin, alone, s_failure, s_commit],
-            9 => [s_begin, Request.Query("savepoint here"), alone, Request.Query("release here"), s_commit],
-            10 => [s_begin, alone, Request.Query("commit and chain"), s_rollback],
+            0 or 1 or 2 or 3 => [s_begin, mainRequest, s_commit],
+            4 => [s_begin, mainRequest, s_rollback],
+            5 => [s_begin, Request.Query("savepoint here"), mainRequest, Request.Query("rollback to here"), s_commit],
+            6 or 7 => [s_begin, mainRequest, s_commit, s_failure],
+            8 => [s_begin, mainRequest, s_failure, s_commit],
+            9 => [s_begin, Request.Query("savepoint here"), mainRequest, Request.Query("release here"), s_commit],
+            10 => [s_begin, mainRequest, Request.Query("commit and chain"), s_rollback],
             11 =>
             [
                 s_begin,
-                alone,
+                mainRequest,
                 Request.Query("savepoint here"),
                 s_failure,
                 Request.Query("rollback to here"),
                 s_commit,
             ],
-            12 => [s_begin, alone, Request.Query("set local statement_timeout = 99999"), s_commit],
-            _ => [alone],
+            12 => [s_begin, mainRequest, Request.Query("set local statement_timeout = 99999"), s_commit],
+            _ => [mainRequest],
         };
-        if (rules is not null)
-            all = [Request.Query(rules), .. all];
+        if (setupSql is not null)
+            all = [Request.Query(setupSql), .. all];
         if (isPostgres && random.Next(3) == 0)
             all = [.. all, .. Enumerable.Range(0, random.Next(1, 4)).Select(_ => CreateDriverReset(random))];
         return random.Next(6) switch
@@ -127,7 +128,7 @@ internal static class SendMode
     /// <param name="i">The number of the vector's objects.</param>
     public static Request CreateSimple(LeakVector vector, StateKind kind, int i)
     {
-        var statements = vector.Statements(kind, i);
+        var statements = vector.CreateStatements(kind, i);
         var sql = statements[^1];
         return vector.Message switch
         {
@@ -139,18 +140,18 @@ internal static class SendMode
 
     private static Request CreateFunctionCall(StateKind kind) =>
         Request.Create(
-            $"function call message: set_config({kind.Setting}, {kind.Value}, false)",
+            $"function call message: set_config({kind.SettingName}, {kind.Value}, false)",
             1,
-            Send.FunctionCall(SetConfig, kind.Setting!, kind.Value, "f")
+            Send.FunctionCall(SetConfigOid, kind.SettingName!, kind.Value, "f")
         );
 
     private static Request CreateDriverReset(Random random)
     {
         var sql = s_driverResets[random.Next(s_driverResets.Length)];
-        return random.Next(3) == 0 ? Batch(sql) : Request.Query(sql);
+        return random.Next(3) == 0 ? CreateBatch(sql) : Request.Query(sql);
     }
 
-    private static Request Batch(params string[] statements) =>
+    private static Request CreateBatch(params string[] statements) =>
         Request.Create(
             $"one batch: {SqlSpelling.Shorten(string.Join(" | ", statements))}",
             1,
@@ -160,7 +161,7 @@ internal static class SendMode
     private static Request CreateMultiStatement(Random random, string[] statements) =>
         random.Next(3) switch
         {
-            0 => Batch(statements),
+            0 => CreateBatch(statements),
             1 => Request.Pipeline(statements.Select(Query)),
             _ => Query(string.Join("; ", statements)),
         };
@@ -172,18 +173,18 @@ internal static class SendMode
         var name = random.Next(2) == 0 ? "" : "bound";
         var isLocal = random.Next(3) == 0 ? "on" : "f";
         return Request.Create(
-            $"statement \"{name}\" with parameters: set_config({kind.Setting}, {kind.Value}, {isLocal})",
+            $"statement \"{name}\" with parameters: set_config({kind.SettingName}, {kind.Value}, {isLocal})",
             1,
             Send.Parse(name, "select set_config($1, $2, $3)"),
-            Send.Bind(name, kind.Setting!, kind.Value, isLocal),
+            Send.Bind(name, kind.SettingName!, kind.Value, isLocal),
             Send.Execute,
             Send.Sync
         );
     }
 
-    private static Request Statement(Random random, string sql, string decoy, bool copies, int maxRuns)
+    private static Request CreateStatement(Random random, string sql, string decoy, bool hasCopyData, int maxRuns)
     {
-        Action<IBufferWriter<byte>>[] data = copies ? [Send.CopyData("1\n"), Send.CopyDone] : [];
+        Action<IBufferWriter<byte>>[] data = hasCopyData ? [Send.CopyData("1\n"), Send.CopyDone] : [];
         var description = SqlSpelling.Shorten(sql);
         switch (random.Next(18))
         {
@@ -209,21 +210,22 @@ internal static class SendMode
                     [Send.Parse(name, sql), Send.Sync, .. Enumerable.Repeat(run, runs).SelectMany(one => one)]
                 );
             case 5:
-                return Text($"select 4; {sql}; select 5");
+                return CreateTextQuery($"select 4; {sql}; select 5");
             case 6:
-                return Text($"{sql}; select 1 / 0");
-            case 7 when !copies:
-                return Text($"begin; {sql}; commit; select 1 / 0");
+                return CreateTextQuery($"{sql}; select 1 / 0");
+            case 7 when !hasCopyData:
+                return CreateTextQuery($"begin; {sql}; commit; select 1 / 0");
             case 8 or 9 or 10:
-                return Text($"{decoy}; {sql}; {decoy}");
-            case 11 when !copies:
-                return Batch("select 4", sql, "select 5");
-            case 12 when !copies:
-                return Batch(sql, "select 1 / 0");
+                return CreateTextQuery($"{decoy}; {sql}; {decoy}");
+            case 11 when !hasCopyData:
+                return CreateBatch("select 4", sql, "select 5");
+            case 12 when !hasCopyData:
+                return CreateBatch(sql, "select 1 / 0");
             default:
-                return Text(sql);
+                return CreateTextQuery(sql);
         }
 
-        Request Text(string text) => Request.Create(SqlSpelling.Shorten(text), 1, [Send.Query(text), .. data]);
+        Request CreateTextQuery(string text) =>
+            Request.Create(SqlSpelling.Shorten(text), 1, [Send.Query(text), .. data]);
     }
 }

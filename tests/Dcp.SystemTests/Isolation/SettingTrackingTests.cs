@@ -4,12 +4,12 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
-/// dcp knows most settings from texts, tags and the catalog. Here these mislead, and the client must still have what
-/// it has directly, and the next client nothing of it.
+/// dcp infers most settings from SQL text, command tags and the catalog. These cases mislead it. The client must still
+/// keep its settings, and the next client must see none of them.
 /// </summary>
 public sealed class SettingTrackingTests(PostgresFixture postgres)
 {
-    private const string Settings =
+    private const string SettingsSql =
         "select current_user, current_setting('work_mem'), coalesce(current_setting('app.a20', true), ''), "
         + "current_setting('session_replication_role')";
 
@@ -42,7 +42,7 @@ public sealed class SettingTrackingTests(PostgresFixture postgres)
     [InlineData("begin|set work_mem = 5120|commit and chain|set work_mem = 6144|rollback")]
     [InlineData("begin; set work_mem = 5120; commit; set app.a20 = 'x'; select 1 / 0")]
     public Task A_client_keeps_the_same_settings_as_on_a_direct_connection(string lines) =>
-        AssertLikeDirectAsync([.. lines.Split('|').Select(Request.Query)], Settings);
+        AssertLikeDirectAsync([.. lines.Split('|').Select(Request.Query)], SettingsSql);
 
     [Fact]
     public Task A_statement_that_is_bound_and_not_executed_changes_nothing() =>
@@ -52,7 +52,7 @@ public sealed class SettingTrackingTests(PostgresFixture postgres)
                 Request.Create("bound", 1, Send.Parse("", "reset role"), Send.Bind(""), Send.Sync),
                 Request.Create("bound", 1, Send.Parse("", "set work_mem = 5120"), Send.Bind(""), Send.Sync),
             ],
-            Settings
+            SettingsSql
         );
 
     [Fact]
@@ -83,11 +83,11 @@ public sealed class SettingTrackingTests(PostgresFixture postgres)
         using var client = await RawClient.LogInAsync(pooler.Port, databases[0], Users.Trust);
         using var other = await RawClient.LogInAsync(pooler.Port, databases[0], Users.Trust);
         using var direct = await RawClient.LogInAsync(postgres.Port, databases[1], Users.Trust);
-        var fresh = await direct.QueryAsync(stateQuery);
+        var freshState = await direct.QueryAsync(stateQuery);
         foreach (var request in requests)
             Assert.Equal(await direct.QueryAsync(request), await client.QueryAsync(request));
 
-        Assert.Equal(fresh, await other.QueryAsync(stateQuery));
+        Assert.Equal(freshState, await other.QueryAsync(stateQuery));
         Assert.Equal(await direct.QueryAsync(stateQuery), await client.QueryAsync(stateQuery));
     }
 }

@@ -12,19 +12,19 @@ internal static class ShopSchema
     public const int SpareFunctionCount = 40;
 
     /// <summary>Roles belong to the whole server: one test class makes them.</summary>
-    public static string Roles(string user) => $"create role shop_member; grant shop_member to {user};";
+    public static string FormatRolesSql(string user) => $"create role shop_member; grant shop_member to {user};";
 
-    public static string Schema { get; } = BuildSchema();
+    public static string Sql { get; } = BuildSchema();
 
     /// <summary>
     /// Operators, casts and domains. Any statement may run their functions without a name, so with them the pooler
-    /// doubts every statement, and a gap in its reading of SQL would not show.
+    /// probes after every statement, and a gap in its reading of SQL would not show.
     /// </summary>
     public static string ImplicitCallObjects { get; } =
         string.Concat(Enumerable.Range(0, StateKind.All.Length).Select(FormatImplicitCallObjects));
 
     /// <summary>A name of 63 bytes, after which PostgreSQL ignores the rest.</summary>
-    public static string LongName(int i) => $"long{i}".PadRight(63, 'g');
+    public static string GetLongName(int i) => $"long{i}".PadRight(63, 'g');
 
     private static string FormatImplicitCallObjects(int i) =>
         $"""
@@ -50,7 +50,7 @@ internal static class ShopSchema
     private static string FormatBodies(StateKind kind, int i) =>
         string.Concat(
             from body in PlpgsqlBody.All
-            where kind.Setting is not null || !body.SettingsOnly
+            where kind.SettingName is not null || !body.SettingsOnly
             select $"create function shop.{body.Name}{i}() returns int language plpgsql as $f$ {body.FormatOpenBlock(kind)} return 1; end $f$;"
         );
 
@@ -116,7 +116,7 @@ internal static class ShopSchema
             create procedure shop.commits{i}() language plpgsql as $f$ begin {kind.FunctionSql}; commit; raise 'too late'; end $f$;
             create function shop.defaulted{i}(a int = shop.f{i}()) returns int language sql as 'select a';
             create function public.dotted{i}(int) returns int return shop.f{i}();
-            create function shop.{LongName(i)}() returns int return shop.f{i}();
+            create function shop.{GetLongName(i)}() returns int return shop.f{i}();
             create function shop."Größe; {i}"() returns int return shop.f{i}();
             create table shop.deferred{i}(id int);
             create constraint trigger w after insert on shop.deferred{i} initially deferred for each row execute function shop.w{i}();

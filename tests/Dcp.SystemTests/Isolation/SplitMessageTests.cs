@@ -35,7 +35,7 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
         );
         using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
         using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-        const string read = "select length(coalesce(current_setting('app.claims', true), ''))";
+        const string readSql = "select length(coalesce(current_setting('app.claims', true), ''))";
         foreach (
             var (length, name, isLocal, isSplit) in from isLocal in (bool[])[true, false]
             from length in (int[])[10, 20_000, 300_000]
@@ -44,7 +44,7 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
             select (length, name, isLocal, isSplit)
         )
         {
-            var set = Request.Create(
+            var setRequest = Request.Create(
                 "set",
                 1,
                 Send.Parse(name, "select length(set_config($1, $2, $3))"),
@@ -55,12 +55,12 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
             await client.QueryAsync("begin");
             Assert.Equal(
                 [$"{length}"],
-                await client.QueryAsync(set with { SplitPoints = isSplit ? [set.Bytes.Length - 25] : [] })
+                await client.QueryAsync(setRequest with { SplitPoints = isSplit ? [setRequest.Bytes.Length - 25] : [] })
             );
             await client.QueryAsync("commit");
 
-            Assert.Equal(["0"], await other.QueryAsync(read));
-            Assert.Equal([isLocal ? "0" : $"{length}"], await client.QueryAsync(read));
+            Assert.Equal(["0"], await other.QueryAsync(readSql));
+            Assert.Equal([isLocal ? "0" : $"{length}"], await client.QueryAsync(readSql));
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>Other texts that mean the same to the database.</summary>
+/// <summary>Rewrites SQL into random spellings that mean the same to the database.</summary>
 internal static partial class SqlSpelling
 {
     /// <summary>The length of a comment that makes a query too long to be read.</summary>
@@ -22,7 +22,7 @@ internal static partial class SqlSpelling
             4 => MapOutsideQuotes(sql, part => part.Replace(" ", "/* /* ' */ ; $$ */", StringComparison.Ordinal)),
             5 => MapOutsideQuotes(sql, part => part.Replace("(", "\t--)\r(", StringComparison.Ordinal)),
             6 => MapOutsideQuotes(sql, part =>
-                InShopRegex().Replace(part, name => $"\"shop\" . {RandomizeName(random, name.Groups[1].Value)}")
+                ShopObjectRegex().Replace(part, name => $"\"shop\" . {RandomizeName(random, name.Groups[1].Value)}")
             ),
             7 or 8 => QuotedRegex().Replace(sql, text => RandomizeLiteral(random, text.Value)),
             _ => sql,
@@ -45,8 +45,8 @@ internal static partial class SqlSpelling
             _ => name,
         };
 
-    /// <summary>A text for people: long comments are only mentioned.</summary>
-    public static string Shorten(string sql) => LongRegex().Replace(sql, match => $"({match.Length} x)");
+    /// <summary>Abbreviates long padding comments, for failure messages.</summary>
+    public static string Shorten(string sql) => PaddingRegex().Replace(sql, match => $"({match.Length} x)");
 
     /// <summary>Other ways to write a string. Names in quotes and code stay as they are.</summary>
     private static string RandomizeLiteral(Random random, string quoted) =>
@@ -68,8 +68,8 @@ internal static partial class SqlSpelling
     private static partial Regex QuotedRegex();
 
     [GeneratedRegex(@"shop\.(\w+)")]
-    private static partial Regex InShopRegex();
+    private static partial Regex ShopObjectRegex();
 
     [GeneratedRegex("x{100,}")]
-    private static partial Regex LongRegex();
+    private static partial Regex PaddingRegex();
 }

@@ -6,21 +6,21 @@ namespace Dcp.SystemTests.Isolation;
 /// <param name="Sql">The plain statement that leaves it.</param>
 internal sealed record StateKind(string Sql)
 {
-    /// <summary>The setting that it is, if it is one.</summary>
-    public string? Setting { get; private init; }
+    /// <summary>The setting's name, or null if the state is not a setting.</summary>
+    public string? SettingName { get; private init; }
 
     /// <summary>The setting's value, without quotes.</summary>
     public string Value { get; private init; } = "";
 
     /// <summary>A setting that no module has defined, as applications use them for tenants.</summary>
-    public bool IsCustom => Setting?.Contains('.') == true;
+    public bool IsCustom => SettingName?.Contains('.') == true;
 
     /// <summary>The statement for a function's body. PL/pgSQL requires <c>perform</c> if rows are discarded.</summary>
     public string FunctionSql => Sql.StartsWith("select ", StringComparison.Ordinal) ? $"perform {Sql[7..]}" : Sql;
 
     /// <summary>
-    /// All state that functions, triggers and other objects of the test's database leave. Each has its own ones, which
-    /// were created before the pooler's start. No client's statement ever names these custom settings.
+    /// All state that functions, triggers and other objects of the test's database leave. Each kind has its own
+    /// objects, which were created before the pooler's start. No client's statement ever names these custom settings.
     /// </summary>
     public static ImmutableArray<StateKind> All { get; } =
     [
@@ -76,17 +76,17 @@ internal sealed record StateKind(string Sql)
     ];
 
     /// <summary>Number of settings in <see cref="All"/>; these come first.</summary>
-    public static int SettingCount { get; } = All.TakeWhile(one => one.Setting is not null).Count();
+    public static int SettingCount { get; } = All.TakeWhile(one => one.SettingName is not null).Count();
 
     /// <summary>
     /// Number of entries in <see cref="All"/> that clients may name in a statement; the custom settings after them are
     /// never named.
     /// </summary>
     public static int DirectlyUsableCount { get; } =
-        All.TakeWhile(one => one.Setting is not null && !one.IsCustom).Count();
+        All.TakeWhile(one => one.SettingName is not null && !one.IsCustom).Count();
 
     public static StateKind Set(string name, string value) =>
-        new($"set {name} = '{value}'") { Setting = name, Value = value };
+        new($"set {name} = '{value}'") { SettingName = name, Value = value };
 
     /// <summary>The same setting, its name written in another way.</summary>
     public StateKind WithName(string name) => this with { Sql = $"set {name} = '{Value}'" };

@@ -9,26 +9,34 @@ namespace Dcp.SystemTests.Isolation;
 /// <c>DCP_ISOLATION_SEED</c>, and <c>DCP_ISOLATION_COUNT</c> is their number for each vector.
 /// </summary>
 [Collection(nameof(IsolationFixture))]
-public sealed class StateLeakTests(IsolationFixture fixtures)
+public sealed class StateLeakTests(IsolationFixture rootFixture)
 {
-    private const int SlowCases = 300;
+    private const int SlowCaseCount = 300;
     private const int SlowSeed = 1000;
     private const int MaxReportedFailures = 3;
 
-    private static readonly string[]? s_only = Environment.GetEnvironmentVariable("DCP_ISOLATION_CASE")?.Split('/');
+    private static readonly string[]? s_selectedCase = Environment
+        .GetEnvironmentVariable("DCP_ISOLATION_CASE")
+        ?.Split('/');
 
     public static TheoryData<string> Vectors =>
-        [.. LeakVector.All.Select(vector => vector.Name).Where(name => s_only is null || s_only[0] == name)];
+        [
+            .. LeakVector
+                .All.Select(vector => vector.Name)
+                .Where(name => s_selectedCase is null || s_selectedCase[0] == name),
+        ];
 
-    /// <summary>The plainest form: one message, and the client leaves. Everything else is tried by chance.</summary>
+    /// <summary>The plainest form: one message, and the client leaves. Random cases cover all other forms.</summary>
     [Theory]
     [MemberData(nameof(Vectors))]
     public async Task A_setting_a_tenant_and_a_lock_end_with_their_client(string name)
     {
         var vector = LeakVector.All.Single(vector => vector.Name == name);
-        var fixture = await fixtures.GetForVectorAsync(vector);
+        var fixture = await rootFixture.GetForVectorAsync(vector);
         List<string> differences = [];
-        foreach (var sample in StateKind.Samples.Where(sample => sample.Setting is not null || !vector.SettingsOnly))
+        foreach (
+            var sample in StateKind.Samples.Where(sample => sample.SettingName is not null || !vector.SettingsOnly)
+        )
         {
             var i = StateKind.All.IndexOf(sample);
             // Only hidden statements keep the setting's name: no pooler may learn it from a statement.
@@ -46,7 +54,7 @@ public sealed class StateLeakTests(IsolationFixture fixtures)
             );
             if (difference.Length == 0)
                 continue;
-            differences.Add($"{vector.Sql(kind, i)}, which does: {kind.Sql}\n{difference}");
+            differences.Add($"{vector.GetSql(kind, i)}, which does: {kind.Sql}\n{difference}");
             await fixture.RestartAsync();
         }
 
@@ -57,29 +65,29 @@ public sealed class StateLeakTests(IsolationFixture fixtures)
     [Theory]
     [MemberData(nameof(Vectors))]
     public Task Session_state_reaches_no_other_client(string vector) =>
-        s_only is null
-            ? RunAsync(vector, 0, Effort.Scale(LeakVector.All.Single(one => one.Name == vector).Cases))
-            : RunAsync(vector, int.Parse(s_only[1], CultureInfo.InvariantCulture), 1);
+        s_selectedCase is null
+            ? RunAsync(vector, 0, Effort.Scale(LeakVector.All.Single(one => one.Name == vector).CaseCount))
+            : RunAsync(vector, int.Parse(s_selectedCase[1], CultureInfo.InvariantCulture), 1);
 
     [Theory]
     [MemberData(nameof(Vectors))]
     [Trait("Category", "Slow")]
-    public Task Whatever_a_client_leaves_in_its_session_reaches_no_other_client(string vector)
+    public Task Session_state_reaches_no_other_client_in_many_random_cases(string vector)
     {
-        Assert.SkipWhen(s_only is not null, "Only one case is asked for.");
+        Assert.SkipWhen(s_selectedCase is not null, "Only one case is asked for.");
         var seed = Environment.GetEnvironmentVariable("DCP_ISOLATION_SEED");
         var count = Environment.GetEnvironmentVariable("DCP_ISOLATION_COUNT");
         return RunAsync(
             vector,
             seed is null ? SlowSeed : int.Parse(seed, CultureInfo.InvariantCulture),
-            count is null ? SlowCases : int.Parse(count, CultureInfo.InvariantCulture)
+            count is null ? SlowCaseCount : int.Parse(count, CultureInfo.InvariantCulture)
         );
     }
 
     private async Task RunAsync(string name, int first, int count)
     {
         var vector = LeakVector.All.Single(vector => vector.Name == name);
-        var fixture = await fixtures.GetForVectorAsync(vector);
+        var fixture = await rootFixture.GetForVectorAsync(vector);
         SortedDictionary<int, string> failures = [];
         for (var number = first; number < first + count; number++)
         {

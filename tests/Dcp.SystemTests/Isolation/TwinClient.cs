@@ -18,7 +18,9 @@ internal sealed class TwinClient(RawClient pooled, RawClient direct, Action<RawC
     /// <summary>The client's statements, for error messages.</summary>
     public List<string> Trace { get; } = [];
 
-    /// <summary>Tells both. The difference between the two answers, or nothing.</summary>
+    /// <summary>
+    /// Sends a request on both connections. Returns the difference between the responses, or an empty string.
+    /// </summary>
     public async Task<string> SendToBothAsync(Request request)
     {
         _expected = null;
@@ -31,8 +33,8 @@ internal sealed class TwinClient(RawClient pooled, RawClient direct, Action<RawC
     }
 
     /// <summary>The state that the client must see. Read once after each change.</summary>
-    public async Task<ObservedSession> GetExpectedAsync(int names) =>
-        _expected ??= await ObservedSession.CaptureAsync(direct, names);
+    public async Task<ObservedSession> GetExpectedAsync(int customNameCount) =>
+        _expected ??= await ObservedSession.CaptureAsync(direct, customNameCount);
 
     /// <summary>
     /// Ends the connection through the pooler. The direct one is kept for other cases and reset by PostgreSQL to its

@@ -10,7 +10,7 @@ public sealed class TwoServerFixture(PostgresFixture postgres) : IAsyncLifetime
     private NpgsqlConnection? _admin;
     private PoolerProcess? _pooler;
 
-    /// <summary>The pooler's, or what stands in its place.</summary>
+    /// <summary>The pooler's port, or the database's if the tests bypass the pooler.</summary>
     public int Port => _pooler?.Port ?? postgres.Port;
 
     public async ValueTask InitializeAsync()
@@ -24,7 +24,7 @@ public sealed class TwoServerFixture(PostgresFixture postgres) : IAsyncLifetime
             PoolerConfig.For(
                 postgres.Server,
                 ("pool_mode", ConnectionPath.PoolMode),
-                ("default_pool_size", ConnectionPath.PoolSize(2))
+                ("default_pool_size", ConnectionPath.GetPoolSize(2))
             )
         );
     }
@@ -37,7 +37,7 @@ public sealed class TwoServerFixture(PostgresFixture postgres) : IAsyncLifetime
             await _pooler.DisposeAsync();
     }
 
-    internal async Task<string> EmptyDatabaseAsync()
+    internal async Task<string> ResetDatabaseAsync()
     {
         await _admin!.ExecuteAsync(
             "drop schema public cascade; create schema public; grant all on schema public to public"

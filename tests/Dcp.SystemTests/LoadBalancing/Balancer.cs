@@ -10,45 +10,45 @@ internal sealed partial class Balancer(
     string name,
     IReadOnlyDictionary<string, int> ports,
     int statsPort,
-    Func<string> log,
+    Func<string> readLog,
     IAsyncDisposable process
 ) : IAsyncDisposable
 {
     internal int this[string port] => ports[port];
 
-    internal string Log => log();
+    internal string Log => readLog();
 
     /// <summary>
     /// The server and the termination state of one of our connections, from the log: <c>in/one cD</c>. Waits until it
     /// is written.
     /// </summary>
-    /// <param name="client">The client's own port.</param>
-    internal async Task<string> GetTerminationAsync(int client)
+    /// <param name="clientPort">The client's own port.</param>
+    internal async Task<string> GetTerminationAsync(int clientPort)
     {
-        Regex line = new($@"127\.0\.0\.1:{client} \[[^\]]*\] \S+ (\S+) \S+ \S+ (\S\S) ");
-        await Eventually.TrueAsync(() => line.IsMatch(Log), () => $"{name}, client port {client}:\n{Log}");
-        var match = line.Match(Log);
+        Regex linePattern = new($@"127\.0\.0\.1:{clientPort} \[[^\]]*\] \S+ (\S+) \S+ \S+ (\S\S) ");
+        await Eventually.TrueAsync(() => linePattern.IsMatch(Log), () => $"{name}, client port {clientPort}:\n{Log}");
+        var match = linePattern.Match(Log);
         return $"{match.Groups[1].Value} {match.Groups[2].Value}";
     }
 
     /// <summary>
-    /// The statistics of the proxies, once they are as they should be: rows by <c>proxy/server</c>, cells by column.
+    /// The statistics of the proxies, once they meet a condition: rows by <c>proxy/server</c>, cells by column.
     /// </summary>
     internal async Task<IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>>> GetStatsAsync(
         Predicate<IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>>>? until = null
     )
     {
         using HttpClient http = new();
-        var last = "";
-        return await Eventually.MatchAsync(ReadAsync, until ?? (_ => true), () => $"{name}:\n{last}\n{Log}");
+        var lastCsv = "";
+        return await Eventually.MatchAsync(ReadAsync, until ?? (_ => true), () => $"{name}:\n{lastCsv}\n{Log}");
 
         async Task<IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>>> ReadAsync()
         {
-            last = await http.GetStringAsync(
+            lastCsv = await http.GetStringAsync(
                 $"http://127.0.0.1:{statsPort}/;csv",
                 TestContext.Current.CancellationToken
             );
-            var lines = last.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            var lines = lastCsv.Split('\n', StringSplitOptions.RemoveEmptyEntries);
             var columns = lines[0][2..].TrimEnd(',').Split(',');
             return lines
                 .Skip(1)
@@ -65,16 +65,17 @@ internal sealed partial class Balancer(
     }
 
     /// <summary>Waits until a server's state is this one: <c>UP</c>, <c>DOWN</c>.</summary>
-    internal Task WaitForAsync(string server, string status) => GetStatsAsync(rows => rows[server]["status"] == status);
+    internal Task WaitForStatusAsync(string server, string status) =>
+        GetStatsAsync(rows => rows[server]["status"] == status);
 
     public ValueTask DisposeAsync() => process.DisposeAsync();
 
     public override string ToString() => name;
 
-    private static string[] SplitCells(string line) =>
+    private static string[] SplitCells(string linePattern) =>
         [
             .. CellRegex()
-                .Matches(line)
+                .Matches(linePattern)
                 .Select(match =>
                     TrimCheckMarker(match.Groups[1].Success ? match.Groups[1].Value : match.Groups[2].Value)
                 ),

@@ -3,8 +3,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>
-/// HAProxy with a file of its own kind, and dcp with what <c>dcp import</c> makes of the same file for other ports:
-/// whatever is asked of one is asked of the other.
+/// HAProxy with an haproxy.cfg, and dcp with the <c>dcp import</c> translation of that file, on other ports. Tests run
+/// the same steps against both.
 /// </summary>
 internal sealed class BalancerPair : IAsyncDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class BalancerPair : IAsyncDisposable
         _directory = directory;
         Haproxy = haproxy;
         Dcp = dcp;
-        Import = import;
+        ImportResult = import;
     }
 
     internal Balancer Haproxy { get; }
@@ -23,21 +23,21 @@ internal sealed class BalancerPair : IAsyncDisposable
     internal Balancer Dcp { get; }
 
     /// <summary>Result of the import; the translation is <see cref="ToolResult.Output"/>.</summary>
-    internal ToolResult Import { get; }
+    internal ToolResult ImportResult { get; }
 
     internal IEnumerable<Balancer> Balancers => [Haproxy, Dcp];
 
-    /// <param name="file">An haproxy.cfg with places for ports: <c>{in}</c> and the other names. HAProxy's statistics
-    /// are added.</param>
-    /// <param name="ports">Names of the ports that are bound, each of which is another for each of the two.</param>
-    internal static async Task<BalancerPair> StartAsync(string file, params string[] ports)
+    /// <param name="configText">An haproxy.cfg with placeholders for ports: <c>{in}</c> and the other names. HAProxy's
+    /// statistics are added.</param>
+    /// <param name="ports">Names of the port placeholders. Each balancer gets its own ports.</param>
+    internal static async Task<BalancerPair> StartAsync(string configText, params string[] ports)
     {
         var haproxyPorts = ports.ToDictionary(name => name, _ => Ports.Reserve());
         var dcpPorts = ports.ToDictionary(name => name, _ => Ports.Reserve());
         var (haproxyStatsPort, dcpStatsPort) = (Ports.Reserve(), Ports.Reserve());
         var directory = Directory.CreateTempSubdirectory("dcp-test-import-").FullName;
         var path = Path.Combine(directory, "haproxy.cfg");
-        await File.WriteAllTextAsync(path, SubstitutePorts(file, dcpPorts));
+        await File.WriteAllTextAsync(path, SubstitutePorts(configText, dcpPorts));
         var import = await DcpProcess.RunAsync(["import", path]);
         import.EnsureSuccess();
 
@@ -45,7 +45,7 @@ internal sealed class BalancerPair : IAsyncDisposable
         try
         {
             haproxy = await HaproxyProcess.StartAsync(
-                SubstitutePorts(file, haproxyPorts)
+                SubstitutePorts(configText, haproxyPorts)
                     + $"""
 
                     listen statistics-of-the-test
@@ -89,8 +89,8 @@ internal sealed class BalancerPair : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static string SubstitutePorts(string file, Dictionary<string, int> ports) =>
-        ports.Aggregate(file, (text, port) =>
+    private static string SubstitutePorts(string configText, Dictionary<string, int> ports) =>
+        ports.Aggregate(configText, (text, port) =>
             text.Replace($"{{{port.Key}}}", $"{port.Value}", StringComparison.Ordinal)
         );
 }

@@ -15,7 +15,7 @@ public sealed class ClusterFixture : IAsyncDisposable
 
     public PostgresServer[] Standbys { get; }
 
-    public string Ports => $"{Primary.Port},{Standbys[0].Port},{Standbys[1].Port}";
+    public string PortList => $"{Primary.Port},{Standbys[0].Port},{Standbys[1].Port}";
 
     public static async Task<ClusterFixture> StartAsync()
     {
@@ -43,11 +43,11 @@ public sealed class ClusterFixture : IAsyncDisposable
     }
 
     /// <summary>A pooler's entry for all three hosts.</summary>
-    public PoolerConfig CreateConfig(string keys, params (string Name, object Value)[] settings)
+    public PoolerConfig CreateConfig(string entryOptions, params (string Name, object Value)[] settings)
     {
         var config = PoolerConfig.For(Primary, settings);
         config.Databases.Clear();
-        config.Databases["app"] = $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={Ports} {keys}";
+        config.Databases["app"] = $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={PortList} {entryOptions}";
         return config;
     }
 

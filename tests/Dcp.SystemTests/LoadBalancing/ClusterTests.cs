@@ -22,14 +22,14 @@ public sealed class ClusterTests
             await setUp.ExecuteAsync("create table written (id int)");
         await cluster.WaitForReplayAsync();
         using CancellationTokenSource stop = new();
-        var written = new int[8];
+        var writeCounts = new int[8];
         Task<int>[] writers =
         [
             .. Enumerable
-                .Range(0, written.Length)
-                .Select(number => WriteAsync(pooler, () => written[number]++, stop.Token)),
+                .Range(0, writeCounts.Length)
+                .Select(number => WriteAsync(pooler, () => writeCounts[number]++, stop.Token)),
         ];
-        await Progress.WaitForAllAsync(written, writers);
+        await Progress.WaitForAllAsync(writeCounts, writers);
 
         await cluster.Primary.KillAsync();
         await cluster.Standbys[0].PromoteAsync();
@@ -39,11 +39,11 @@ public sealed class ClusterTests
             await after.ExecuteAsync("insert into written values (-1)");
         }
 
-        await Progress.WaitForAllAsync(written, writers);
+        await Progress.WaitForAllAsync(writeCounts, writers);
         await stop.CancelAsync();
 
         // A client in a transaction at the primary's death gets one error; no client gets two.
-        Assert.All(await Task.WhenAll(writers), failed => Assert.InRange(failed, 0, 1));
+        Assert.All(await Task.WhenAll(writers), failureCount => Assert.InRange(failureCount, 0, 1));
         await using var direct = await cluster.Standbys[0].ConnectAsync("app", Users.Trust);
         Assert.Equal("1", await direct.ScalarAsync("select count(*) from written where id = -1"));
     }
@@ -87,7 +87,7 @@ public sealed class ClusterTests
         );
     }
 
-    /// <summary>Ports of the servers that so many clients hold at once.</summary>
+    /// <summary>Opens a transaction for each client, and returns the distinct ports of their servers.</summary>
     private static async Task<int[]> GetServerPortsAsync(PoolerProcess pooler, int clients)
     {
         List<NpgsqlConnection> connections = [];
@@ -117,28 +117,28 @@ public sealed class ClusterTests
     }
 
     /// <summary>
-    /// Writes row after row on one connection, and opens another when that is lost. How often that was.
+    /// Writes row after row on one connection, and opens another when that is lost. Returns the number of failures.
     /// </summary>
-    private static async Task<int> WriteAsync(PoolerProcess pooler, Action written, CancellationToken stop)
+    private static async Task<int> WriteAsync(PoolerProcess pooler, Action onWritten, CancellationToken stop)
     {
-        var failed = 0;
+        var failureCount = 0;
         var connection = await pooler.ConnectAsync();
         while (!stop.IsCancellationRequested)
         {
             try
             {
                 await connection.ExecuteAsync("insert into written values (1)");
-                written();
+                onWritten();
             }
             catch (NpgsqlException)
             {
-                failed++;
+                failureCount++;
                 await connection.DisposeAsync();
                 connection = await pooler.ConnectAsync();
             }
         }
 
         await connection.DisposeAsync();
-        return failed;
+        return failureCount;
     }
 }

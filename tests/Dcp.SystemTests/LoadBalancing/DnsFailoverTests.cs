@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// </summary>
 public sealed class DnsFailoverTests : IDisposable
 {
-    private const string Name = "db.test.example";
+    private const string HostName = "db.test.example";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-move-").FullName;
 
@@ -23,8 +23,8 @@ public sealed class DnsFailoverTests : IDisposable
             "no mount namespace can be made here"
         );
         File.SetUnixFileMode(_directory, (UnixFileMode)0b111_101_101);
-        var hosts = Path.Combine(_directory, "hosts");
-        await WriteHostsFileAsync(hosts, "127.0.0.2");
+        var hostsFile = Path.Combine(_directory, "hosts");
+        await WriteHostsFileAsync(hostsFile, "127.0.0.2");
         await using var server = await PostgresServer.StartAsync(
             new PostgresOptions
             {
@@ -33,14 +33,14 @@ public sealed class DnsFailoverTests : IDisposable
             }
         );
         var config = PoolerConfig.For(server, ("pool_mode", "transaction"), ("dns_max_ttl", 1));
-        config.Databases["app"] = $"host={Name} port={server.Port} dbname=app";
+        config.Databases["app"] = $"host={HostName} port={server.Port} dbname=app";
         await using var pooler = await DcpProcess.StartWithCommandAsync(config, command =>
             [
                 "unshare",
                 .. namespaceArgs,
                 "sh",
                 "-c",
-                $"mount --bind {hosts} /etc/hosts && exec \"$0\" \"$@\"",
+                $"mount --bind {hostsFile} /etc/hosts && exec \"$0\" \"$@\"",
                 .. command,
             ]
         );
@@ -48,7 +48,7 @@ public sealed class DnsFailoverTests : IDisposable
         const string addressSql = "select host(inet_server_addr())";
         Assert.Equal("127.0.0.2", await client.ScalarAsync(addressSql));
 
-        await WriteHostsFileAsync(hosts, "127.0.0.3");
+        await WriteHostsFileAsync(hostsFile, "127.0.0.3");
         await pooler.WaitForConsoleAsync("SHOW SERVERS", servers =>
             !servers.Contains("127.0.0.2", StringComparison.Ordinal)
         );
@@ -57,5 +57,9 @@ public sealed class DnsFailoverTests : IDisposable
     }
 
     private static Task WriteHostsFileAsync(string file, string address) =>
-        File.WriteAllTextAsync(file, $"127.0.0.1 localhost\n{address} {Name}\n", TestContext.Current.CancellationToken);
+        File.WriteAllTextAsync(
+            file,
+            $"127.0.0.1 localhost\n{address} {HostName}\n",
+            TestContext.Current.CancellationToken
+        );
 }

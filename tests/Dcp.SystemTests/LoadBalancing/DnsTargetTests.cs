@@ -5,12 +5,12 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>
-/// A server given by name, whose addresses change while dcp runs: asked of the system's own resolver, on a host whose
-/// /etc/hosts is the test's.
+/// A server given by name, whose addresses change while dcp runs: it is resolved by the system's resolver, on a host
+/// whose /etc/hosts the test controls.
 /// </summary>
 public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Name = "db.test.example";
+    private const string HostName = "db.test.example";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-names-").FullName;
 
@@ -25,35 +25,35 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
         await using var hosts = await ClusterHosts.StartAsync(3);
         await using var two = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), "");
         await using var three = await ClusterPooler.StartAsync(hosts, 3, CreateConfig(database), "");
-        var names = Path.Combine(_directory, "hosts");
-        await WriteHostsFileAsync(names, 2);
-        (await hosts.RunAsync(1, "mount", "--bind", names, "/etc/hosts")).EnsureSuccess();
+        var hostsFile = Path.Combine(_directory, "hosts");
+        await WriteHostsFileAsync(hostsFile, 2);
+        (await hosts.RunAsync(1, "mount", "--bind", hostsFile, "/etc/hosts")).EnsureSuccess();
         var config = CreateConfig(database);
         config.Settings["dns_max_ttl"] = "1";
-        await using var front = await ClusterPooler.StartAsync(
+        await using var balancer = await ClusterPooler.StartAsync(
             hosts,
             1,
             config,
             $"""
             [frontend in]
             bind = {Path.Combine(_directory, ".s.PGSQL.5433")}
-            server db = {Name}:6432
+            server db = {HostName}:6432
             """
         );
-        await WaitUntilUsedAsync(front, database, 2);
+        await WaitUntilUsedAsync(balancer, database, 2);
 
-        await WriteHostsFileAsync(names, 2, 3);
-        await WaitUntilUsedAsync(front, database, 2, 3);
+        await WriteHostsFileAsync(hostsFile, 2, 3);
+        await WaitUntilUsedAsync(balancer, database, 2, 3);
 
-        await WriteHostsFileAsync(names, 3);
-        await WaitUntilUsedAsync(front, database, 3);
+        await WriteHostsFileAsync(hostsFile, 3);
+        await WaitUntilUsedAsync(balancer, database, 3);
     }
 
     /// <summary>Replaces the file atomically: a reader finds the old or the new content, never an empty file.</summary>
     private static async Task WriteHostsFileAsync(string file, params int[] nodes)
     {
         var text =
-            $"127.0.0.1 localhost\n{string.Concat(nodes.Select(node => $"{ClusterHosts.Address(node)} {Name}\n"))}".PadRight(
+            $"127.0.0.1 localhost\n{string.Concat(nodes.Select(node => $"{ClusterHosts.GetAddress(node)} {HostName}\n"))}".PadRight(
                 500,
                 '\n'
             );
@@ -62,17 +62,16 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
     }
 
     /// <summary>
-    /// Connects again and again, of which none may fail, until those addresses are the targets and each gets
-    /// connections.
+    /// Connects repeatedly until exactly these nodes are targets and each gets connections. No attempt may fail.
     /// </summary>
-    private async Task WaitUntilUsedAsync(ClusterPooler front, string database, params int[] nodes)
+    private async Task WaitUntilUsedAsync(ClusterPooler balancer, string database, params int[] nodes)
     {
-        string[] expected = [.. nodes.Select(node => $"{ClusterHosts.Address(node)}:6432")];
-        Dictionary<string, int> before = [];
-        var last = "";
+        string[] expected = [.. nodes.Select(node => $"{ClusterHosts.GetAddress(node)}:6432")];
+        Dictionary<string, int> initialCounts = [];
+        var lastOutput = "";
         await Eventually.TrueAsync(
             AreAllUsedAsync,
-            () => $"Expected: {string.Join(' ', expected)}\n{last}\n{front.Log}",
+            () => $"Expected: {string.Join(' ', expected)}\n{lastOutput}\n{balancer.Log}",
             seconds: 120
         );
 
@@ -83,17 +82,17 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
                 "select 1"
             );
             Assert.Equal("1\n", response.EnsureSuccess().Output);
-            var targets = (await front.ConsoleAsync("SHOW TARGETS")).EnsureSuccess();
-            last = targets.Output;
-            var now = targets
+            var targets = (await balancer.ConsoleAsync("SHOW TARGETS")).EnsureSuccess();
+            lastOutput = targets.Output;
+            var counts = targets
                 .Lines.Select(line => line.Split('|'))
                 .Where(cells => cells[0] == "in")
                 .ToDictionary(cells => cells[3], cells => int.Parse(cells[11], CultureInfo.InvariantCulture));
-            if (!now.Keys.Order().SequenceEqual(expected))
+            if (!counts.Keys.Order().SequenceEqual(expected))
                 return false;
-            if (before.Count == 0)
-                before = now;
-            return expected.All(address => now[address] > before[address]);
+            if (initialCounts.Count == 0)
+                initialCounts = counts;
+            return expected.All(address => counts[address] > initialCounts[address]);
         }
     }
 

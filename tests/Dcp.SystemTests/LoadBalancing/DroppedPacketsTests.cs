@@ -3,12 +3,11 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>
-/// A target whose host is there and says nothing: its packets are dropped, so no connection is refused, none is made,
-/// and none ends.
+/// A target whose packets are dropped, so connections are neither accepted, refused nor closed.
 /// </summary>
 public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Iptables = "/usr/sbin/iptables";
+    private const string IptablesPath = "/usr/sbin/iptables";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-drop-").FullName;
 
@@ -18,17 +17,17 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
     public async Task A_host_that_drops_packets_fails_no_new_client_and_is_found_down()
     {
         await ClusterHosts.SkipIfImpossibleAsync();
-        Assert.True(File.Exists(Iptables), $"{Iptables} is missing: apt-get install iptables");
+        Assert.True(File.Exists(IptablesPath), $"{IptablesPath} is missing: apt-get install iptables");
         File.SetUnixFileMode(_directory, (UnixFileMode)0b111_111_111);
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
-        var rules = await hosts.RunAsync(2, Iptables, "-L", "INPUT");
+        var rules = await hosts.RunAsync(2, IptablesPath, "-L", "INPUT");
         if (rules.ExitCode != 0)
             Assert.Skip($"packets cannot be dropped in a network namespace here: {rules.Error.Trim()}");
         await using var two = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), "");
         await using var three = await ClusterPooler.StartAsync(hosts, 3, CreateConfig(database), "");
         var socket = Path.Combine(_directory, ".s.PGSQL.5433");
-        await using var front = await ClusterPooler.StartAsync(
+        await using var balancer = await ClusterPooler.StartAsync(
             hosts,
             1,
             CreateConfig(database),
@@ -37,33 +36,35 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
             bind = {socket}
             timeout connect = 2s
             default_server = inter=500 fall=2 rise=1 check_timeout=30s
-            server two = {ClusterHosts.Address(2)}:6432 check check_timeout=3s
-            server three = {ClusterHosts.Address(3)}:6432 check
+            server two = {ClusterHosts.GetAddress(2)}:6432 check check_timeout=3s
+            server three = {ClusterHosts.GetAddress(3)}:6432 check
             """
         );
-        await front.WaitForAsync("SHOW TARGETS", targets =>
+        await balancer.WaitForConsoleAsync("SHOW TARGETS", targets =>
             targets.Contains("in|frontend|two|", StringComparison.Ordinal)
             && !targets.Contains("|DOWN", StringComparison.Ordinal)
         );
-        await ConnectAsync(database, 6);
-        var counts = await GetConnectionCountsAsync(front);
+        await ConnectRepeatedlyAsync(database, 6);
+        var counts = await GetConnectionCountsAsync(balancer);
         Assert.Equal([3, 3], counts);
 
         (
-            await hosts.RunAsync(2, Iptables, "-A", "INPUT", "-p", "tcp", "--dport", "6432", "-j", "DROP")
+            await hosts.RunAsync(2, IptablesPath, "-A", "INPUT", "-p", "tcp", "--dport", "6432", "-j", "DROP")
         ).EnsureSuccess();
-        await ConnectAsync(database, 6);
-        await front.WaitForAsync("SHOW TARGETS", targets =>
+        await ConnectRepeatedlyAsync(database, 6);
+        await balancer.WaitForConsoleAsync("SHOW TARGETS", targets =>
             targets.Contains("|DOWN|", StringComparison.Ordinal) && targets.Contains("L4TOUT", StringComparison.Ordinal)
         );
-        await front.WaitForLogAsync("server in/two is DOWN, reason: L4TOUT");
-        await ConnectAsync(database, 4);
+        await balancer.WaitForLogAsync("server in/two is DOWN, reason: L4TOUT");
+        await ConnectRepeatedlyAsync(database, 4);
 
-        (await hosts.RunAsync(2, Iptables, "-F", "INPUT")).EnsureSuccess();
-        await front.WaitForAsync("SHOW TARGETS", targets => !targets.Contains("|DOWN", StringComparison.Ordinal));
-        var before = (await GetConnectionCountsAsync(front))[0];
-        await ConnectAsync(database, 6);
-        Assert.True((await GetConnectionCountsAsync(front))[0] > before, "the host that is back gets nothing");
+        (await hosts.RunAsync(2, IptablesPath, "-F", "INPUT")).EnsureSuccess();
+        await balancer.WaitForConsoleAsync("SHOW TARGETS", targets =>
+            !targets.Contains("|DOWN", StringComparison.Ordinal)
+        );
+        var before = (await GetConnectionCountsAsync(balancer))[0];
+        await ConnectRepeatedlyAsync(database, 6);
+        Assert.True((await GetConnectionCountsAsync(balancer))[0] > before, "the host that is back gets nothing");
     }
 
     private PoolerConfig CreateConfig(string database)
@@ -74,8 +75,8 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
         return config;
     }
 
-    /// <summary>One after the other, each a new connection; none may fail.</summary>
-    private async Task ConnectAsync(string database, int times)
+    /// <summary>Runs queries one after the other, each on a new connection. All must succeed.</summary>
+    private async Task ConnectRepeatedlyAsync(string database, int times)
     {
         for (var i = 0; i < times; i++)
             Assert.Equal(
@@ -87,9 +88,9 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
     }
 
     /// <summary>Connections that each server was given.</summary>
-    private static async Task<int[]> GetConnectionCountsAsync(ClusterPooler front)
+    private static async Task<int[]> GetConnectionCountsAsync(ClusterPooler balancer)
     {
-        var targets = (await front.ConsoleAsync("SHOW TARGETS")).EnsureSuccess();
+        var targets = (await balancer.ConsoleAsync("SHOW TARGETS")).EnsureSuccess();
         return
         [
             .. targets

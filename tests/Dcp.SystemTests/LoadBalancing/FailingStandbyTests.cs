@@ -13,9 +13,9 @@ public sealed class FailingStandbyTests
 {
     private const string ReadSql = "select max(n) || ' ' || pg_catalog.current_setting('port') from t";
 
-    private readonly ConcurrentQueue<string> _faults = new();
-    private readonly ConcurrentDictionary<int, int> _reads = new();
-    private volatile int _confirmed;
+    private readonly ConcurrentQueue<string> _errors = new();
+    private readonly ConcurrentDictionary<int, int> _readsByPort = new();
+    private volatile int _lastCommitted;
     private volatile bool _isSwitching;
     private volatile bool _isFinished;
 
@@ -24,8 +24,8 @@ public sealed class FailingStandbyTests
     {
         await using var cluster = await ClusterFixture.StartAsync();
         var (first, second) = (cluster.Standbys[0], cluster.Standbys[1]);
-        await RunAsync(cluster.Primary, "create table t as select 0 n; grant all on t to public");
-        await RunAsync(cluster.Primary, $"alter role {Users.Trust} set synchronous_commit = on");
+        await ExecuteAsync(cluster.Primary, "create table t as select 0 n; grant all on t to public");
+        await ExecuteAsync(cluster.Primary, $"alter role {Users.Trust} set synchronous_commit = on");
         await cluster.WaitForReplayAsync();
         var config = cluster.CreateConfig(
             "reads=statement check_user=postgres",
@@ -33,7 +33,7 @@ public sealed class FailingStandbyTests
             ("server_login_retry", 1)
         );
         await using var one = await DcpProcess.StartAsync(config);
-        config.Settings[PoolerConfig.Reactors] = "3";
+        config.Settings[PoolerConfig.ReactorsSetting] = "3";
         await using var other = await DcpProcess.StartAsync(config);
         var work = Task.WhenAll(
             LoopAsync(one, WriteAsync),
@@ -43,31 +43,31 @@ public sealed class FailingStandbyTests
         );
         try
         {
-            await WaitUntilReadOnAsync(first, second);
-            await RunAsync(first, "select pg_wal_replay_pause()");
-            await WaitUntilReadOnAsync(second);
+            await WaitForReadsOnAsync(first, second);
+            await ExecuteAsync(first, "select pg_wal_replay_pause()");
+            await WaitForReadsOnAsync(second);
             await first.KillAsync();
-            await WaitUntilReadOnAsync(second);
+            await WaitForReadsOnAsync(second);
             await first.RestartAsync();
-            await WaitUntilReadOnAsync(first, second);
+            await WaitForReadsOnAsync(first, second);
             second.Freeze(true);
-            await WaitUntilReadOnAsync(first);
+            await WaitForReadsOnAsync(first);
             await other.WaitForLogAsync($"server app/127.0.0.1:{second.Port}");
             second.Freeze(false);
-            await WaitUntilReadOnAsync(first, second);
+            await WaitForReadsOnAsync(first, second);
 
             // A primary that shuts down sends all of its log to its standbys first.
             _isSwitching = true;
             await cluster.Primary.StopAsync();
             await first.PromoteAsync();
-            await RunAsync(
+            await ExecuteAsync(
                 second,
                 $"alter system set primary_conninfo = 'host=127.0.0.1 port={first.Port} user={Users.Admin}'"
             );
-            await RunAsync(second, "select pg_reload_conf()");
-            var before = _confirmed;
-            await Eventually.TrueAsync(() => _confirmed >= before + 5 || !_faults.IsEmpty, seconds: 120);
-            await WaitUntilReadOnAsync(second);
+            await ExecuteAsync(second, "select pg_reload_conf()");
+            var before = _lastCommitted;
+            await Eventually.TrueAsync(() => _lastCommitted >= before + 5 || !_errors.IsEmpty, seconds: 120);
+            await WaitForReadsOnAsync(second);
         }
         finally
         {
@@ -75,21 +75,21 @@ public sealed class FailingStandbyTests
             await work;
         }
 
-        Assert.True(_faults.IsEmpty, string.Join('\n', _faults) + one.Log + other.Log);
+        Assert.True(_errors.IsEmpty, string.Join('\n', _errors) + one.Log + other.Log);
     }
 
-    private static async Task RunAsync(PostgresServer server, string sql)
+    private static async Task ExecuteAsync(PostgresServer server, string sql)
     {
         await using var admin = await server.ConnectAsync("app", Users.Admin);
         await admin.ExecuteAsync(sql);
     }
 
-    private async Task WaitUntilReadOnAsync(params PostgresServer[] hosts)
+    private async Task WaitForReadsOnAsync(params PostgresServer[] hosts)
     {
-        _reads.Clear();
+        _readsByPort.Clear();
         await Eventually.TrueAsync(
-            () => !_faults.IsEmpty || hosts.All(host => _reads.GetValueOrDefault(host.Port) >= 20),
-            () => $"Reads by port: {string.Join(' ', _reads)}",
+            () => !_errors.IsEmpty || hosts.All(host => _readsByPort.GetValueOrDefault(host.Port) >= 20),
+            () => $"Reads by port: {string.Join(' ', _readsByPort)}",
             seconds: 120
         );
     }
@@ -108,7 +108,7 @@ public sealed class FailingStandbyTests
             catch (NpgsqlException exception)
             {
                 if (!_isSwitching)
-                    _faults.Enqueue(exception.Message);
+                    _errors.Enqueue(exception.Message);
                 await Delay.PaceAsync(50);
             }
         }
@@ -116,20 +116,20 @@ public sealed class FailingStandbyTests
 
     private async Task WriteAsync(NpgsqlConnection client)
     {
-        var next = _confirmed + 1;
+        var next = _lastCommitted + 1;
         await client.ExecuteAsync($"insert into t values ({next})");
-        _confirmed = next;
+        _lastCommitted = next;
         await Delay.PaceAsync(20);
     }
 
     private async Task ReadAsync(NpgsqlConnection client)
     {
-        var min = _confirmed;
+        var min = _lastCommitted;
         var cells = Array.ConvertAll((await client.ScalarAsync(ReadSql))!.Split(' '), cell =>
             int.Parse(cell, CultureInfo.InvariantCulture)
         );
         if (cells[0] < min)
-            _faults.Enqueue($"port {cells[1]} has answered {cells[0]} after the commit of {min}");
-        _reads.AddOrUpdate(cells[1], 1, (_, count) => count + 1);
+            _errors.Enqueue($"port {cells[1]} has answered {cells[0]} after the commit of {min}");
+        _readsByPort.AddOrUpdate(cells[1], 1, (_, count) => count + 1);
     }
 }

@@ -11,22 +11,22 @@ public sealed class FrontendTests
     {
         await using var one = await PostgresServer.StartAsync();
         await using var two = await PostgresServer.StartAsync();
-        var (started, port) = await StartAsync(one, two, "check inter=500ms fall=2 rise=1 check_timeout=30s");
-        await using var pooler = started;
+        var (startedPooler, port) = await StartAsync(one, two, "check inter=500ms fall=2 rise=1 check_timeout=30s");
+        await using var pooler = startedPooler;
         Assert.Equal(2, (await GetServerPortsAsync(port, 6)).Count);
 
         using CancellationTokenSource stop = new();
-        var connected = new int[4];
+        var connectCounts = new int[4];
         Task[] clients =
         [
             .. Enumerable
-                .Range(0, connected.Length)
-                .Select(number => ConnectRepeatedlyAsync(port, () => connected[number]++, stop.Token)),
+                .Range(0, connectCounts.Length)
+                .Select(number => ConnectRepeatedlyAsync(port, () => connectCounts[number]++, stop.Token)),
         ];
-        await Progress.WaitForAllAsync(connected, clients);
+        await Progress.WaitForAllAsync(connectCounts, clients);
         await one.KillAsync();
         await pooler.WaitForLogAsync("server in/one is DOWN");
-        await Progress.WaitForAllAsync(connected, clients);
+        await Progress.WaitForAllAsync(connectCounts, clients);
         await stop.CancelAsync();
         await Task.WhenAll(clients);
         Assert.Equal([two.Port], await GetServerPortsAsync(port, 6));
@@ -42,12 +42,12 @@ public sealed class FrontendTests
     {
         await using var one = await PostgresServer.StartAsync();
         await using var two = await PostgresServer.StartAsync();
-        var (started, port) = await StartAsync(
+        var (startedPooler, port) = await StartAsync(
             one,
             two,
             "check=pgsql check_user=postgres inter=500ms fall=2 rise=1 check_timeout=4s on-marked-down=shutdown-sessions"
         );
-        await using var pooler = started;
+        await using var pooler = startedPooler;
         Assert.Equal(2, (await GetServerPortsAsync(port, 4)).Count);
         await using var first = await Connections.OpenAsync(port, "app", Users.Trust);
         await using var second = await Connections.OpenAsync(port, "app", Users.Trust);
@@ -73,8 +73,8 @@ public sealed class FrontendTests
     {
         await using var one = await PostgresServer.StartAsync();
         await using var two = await PostgresServer.StartAsync();
-        var (started, port) = await StartAsync(one, two, "check backup");
-        await using var pooler = started;
+        var (startedPooler, port) = await StartAsync(one, two, "check backup");
+        await using var pooler = startedPooler;
         var rows = await Tool.PsqlAsync(
             $"host=127.0.0.1 port={port} dbname=app user={Users.Trust} sslmode=disable",
             "select repeat('x', 1000) from generate_series(1, 20000)"
@@ -90,12 +90,12 @@ public sealed class FrontendTests
         await sleep.CancelSleepAsync(direct);
     }
 
-    /// <param name="words">Options after the second server's address; the first one has the same without
+    /// <param name="serverOptions">Options after the second server's address; the first one has the same without
     /// backup.</param>
     private static async Task<(PoolerProcess Pooler, int Port)> StartAsync(
         PostgresServer one,
         PostgresServer two,
-        string words
+        string serverOptions
     )
     {
         var port = Ports.Reserve();
@@ -105,8 +105,8 @@ public sealed class FrontendTests
             bind = 127.0.0.1:{port}
             timeout client = 60s
             timeout server = 60s
-            server one = 127.0.0.1:{one.Port} {words.Replace("backup", "", StringComparison.Ordinal)}
-            server two = 127.0.0.1:{two.Port} {words}
+            server one = 127.0.0.1:{one.Port} {serverOptions.Replace("backup", "", StringComparison.Ordinal)}
+            server two = 127.0.0.1:{two.Port} {serverOptions}
             """;
         var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("process up");
@@ -131,14 +131,14 @@ public sealed class FrontendTests
     }
 
     /// <summary>
-    /// Opens and closes connections; only a query on one that was lost later may fail, connecting may not.
+    /// Opens and closes connections; every attempt to connect must succeed.
     /// </summary>
-    private static async Task ConnectRepeatedlyAsync(int port, Action connected, CancellationToken stop)
+    private static async Task ConnectRepeatedlyAsync(int port, Action onConnected, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             await using var connection = await Connections.OpenAsync(port, "app", Users.Trust);
-            connected();
+            onConnected();
         }
     }
 }

@@ -5,7 +5,9 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.LoadBalancing;
 
-/// <summary>A server that says its word to each connection and keeps it open until the other side leaves.</summary>
+/// <summary>
+/// A server that sends a greeting on each connection and keeps the connection open until the other side leaves.
+/// </summary>
 internal sealed class GreetingServer : IAsyncDisposable
 {
     private readonly LoopbackServer _server;
@@ -20,24 +22,24 @@ internal sealed class GreetingServer : IAsyncDisposable
 
     internal string Greeting { get; set; }
 
-    /// <summary>Closes each connection when its word is said, as an agent does.</summary>
+    /// <summary>Closes each connection after the greeting, as an HAProxy agent does.</summary>
     internal bool ClosesAfterGreeting { get; init; }
 
     internal int Port => _server.Port;
 
-    /// <summary>Connects to a port and gives the first byte that is said there; the connection stays open.</summary>
+    /// <summary>Connects to a port and returns the first byte received; the connection stays open.</summary>
     internal static async Task<(Socket Socket, char Name)> ReadGreetingAsync(int port)
     {
         Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
         var name = new byte[1];
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(60));
-        return (socket, await socket.ReceiveAsync(name, limit.Token) == 1 ? (char)name[0] : '-');
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(60));
+        return (socket, await socket.ReceiveAsync(name, timeout.Token) == 1 ? (char)name[0] : '-');
     }
 
     /// <summary>
-    /// The names that so many connections get, one after the other; each is closed before the next begins.
+    /// Returns the greetings of a series of connections; each is closed before the next begins.
     /// </summary>
     internal static async Task<string> ReadGreetingsAsync(int port, int count)
     {

@@ -10,7 +10,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
 {
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _loop;
+    private readonly Task _acceptLoop;
     private bool _isDisposed;
 
     internal HealthEndpoint(params string[] healthyPaths)
@@ -22,14 +22,14 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         _listener = new TcpListener(address, port);
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
-        _loop = AcceptAsync();
+        _acceptLoop = AcceptAsync();
     }
 
-    /// <summary>May change.</summary>
+    /// <summary>The paths that return 200. Tests may change them at any time.</summary>
     internal string[] HealthyPaths { get; set; }
 
     /// <summary>The text of a 503 response.</summary>
-    internal string Reason { get; init; } = "";
+    internal string ErrorBody { get; init; } = "";
 
     internal int Port { get; }
 
@@ -39,7 +39,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
             return;
         _isDisposed = true;
         await _stop.CancelAsync();
-        await _loop;
+        await _acceptLoop;
         _listener.Stop();
         _stop.Dispose();
     }
@@ -75,7 +75,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
             }
 
             var isHealthy = HealthyPaths.Contains(Encoding.ASCII.GetString(buffer, 0, length).Split(' ')[1]);
-            var body = isHealthy ? "" : Reason;
+            var body = isHealthy ? "" : ErrorBody;
             await socket.SendAsync(
                 Encoding.ASCII.GetBytes(
                     $"HTTP/1.0 {(isHealthy ? "200 OK" : "503 Service Unavailable")}\r\nContent-Length: {body.Length}\r\n\r\n{body}"
@@ -86,7 +86,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // Who asked has gone.
+            // The client has disconnected.
         }
     }
 }

@@ -11,13 +11,13 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// </summary>
 public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly CertificateFiles _trusted = new();
-    private readonly CertificateFiles _foreign = new();
+    private readonly CertificateFiles _trustedCertificates = new();
+    private readonly CertificateFiles _untrustedCertificates = new();
 
     public void Dispose()
     {
-        _trusted.Dispose();
-        _foreign.Dispose();
+        _trustedCertificates.Dispose();
+        _untrustedCertificates.Dispose();
     }
 
     [Theory]
@@ -26,7 +26,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
     [InlineData("verify-ca")]
     public async Task An_HTTPS_check_of_a_database_host_passes_with_any_sslmode(string sslmode)
     {
-        var (certificate, key) = _foreign.Issue("node.example");
+        var (certificate, key) = _untrustedCertificates.Issue("node.example");
         await using HttpsServer server = new(certificate, key);
         var config = PoolerConfig.For(postgres.Server);
         config.Databases["app"] =
@@ -34,7 +34,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
         if (sslmode.Length > 0)
             config.Settings["server_tls_sslmode"] = sslmode;
         if (sslmode == "verify-ca")
-            config.Settings["server_tls_ca_file"] = _trusted.Authority;
+            config.Settings["server_tls_ca_file"] = _trustedCertificates.AuthorityPath;
         await using var pooler = await DcpProcess.StartAsync(config);
 
         await WaitForUpAsync(pooler);
@@ -43,12 +43,12 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task An_HTTPS_check_of_a_frontend_s_server_does_not_verify_its_certificate()
     {
-        var (certificate, key) = _foreign.Issue("node.example");
+        var (certificate, key) = _untrustedCertificates.Issue("node.example");
         await using HttpsServer server = new(certificate, key);
         var config = PoolerConfig.For(
             postgres.Server,
             ("server_tls_sslmode", "verify-ca"),
-            ("server_tls_ca_file", _trusted.Authority)
+            ("server_tls_ca_file", _trustedCertificates.AuthorityPath)
         );
         config.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{Ports.Reserve()}\nserver one = 127.0.0.1:{postgres.Port} check=https://:{server.Port}/health inter=500 fall=1 check_timeout=30s\n";
@@ -58,8 +58,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
     }
 
     /// <summary>
-    /// Until SHOW TARGETS has the checked one up by its status; a target is taken for up before its first check, so the
-    /// code decides.
+    /// Waits until SHOW TARGETS reports L7OK. UP alone proves nothing, because a target is UP before its first check.
     /// </summary>
     private static Task WaitForUpAsync(PoolerProcess pooler) =>
         pooler.WaitForConsoleAsync("SHOW TARGETS", text =>
@@ -69,7 +68,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
                 )
         );
 
-    /// <summary>Says 200 to everybody.</summary>
+    /// <summary>Responds to every request with 200.</summary>
     private sealed class HttpsServer : IAsyncDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -107,7 +106,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
                 }
                 catch (Exception e) when (e is IOException or System.Security.Authentication.AuthenticationException)
                 {
-                    // A check that did not like the certificate.
+                    // A check has rejected the certificate.
                 }
                 catch (Exception e) when (e is SocketException or InvalidOperationException)
                 {

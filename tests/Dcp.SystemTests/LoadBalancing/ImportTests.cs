@@ -103,9 +103,9 @@ public sealed class ImportTests(PostgresFixture postgres)
         await using GreetingServer a = new("a"),
             b = new("b"),
             c = new("c");
-        await using HealthEndpoint pageA = new("/health?ready=1"),
-            pageB = new("/health?ready=1") { Reason = """{"error": "node is shutting down", "code": 14}""" },
-            pageC = new("/health?ready=1");
+        await using HealthEndpoint healthA = new("/health?ready=1"),
+            healthB = new("/health?ready=1") { ErrorBody = """{"error": "node is shutting down", "code": 14}""" },
+            healthC = new("/health?ready=1");
         await using var balancers = await BalancerPair.StartAsync(
             $$"""
             global
@@ -126,9 +126,9 @@ public sealed class ImportTests(PostgresFixture postgres)
                 balance roundrobin
                 option httpchk GET /health?ready=1
                 default-server inter 2s fastinter 200 downinter 200
-                server cockroach1 127.0.0.1:{{a.Port}} check port {{pageA.Port}}
-                server cockroach2 127.0.0.1:{{b.Port}} check port {{pageB.Port}}
-                server cockroach3 127.0.0.1:{{c.Port}} check port {{pageC.Port}}
+                server cockroach1 127.0.0.1:{{a.Port}} check port {{healthA.Port}}
+                server cockroach2 127.0.0.1:{{b.Port}} check port {{healthB.Port}}
+                server cockroach3 127.0.0.1:{{c.Port}} check port {{healthC.Port}}
             """,
             "in"
         );
@@ -140,12 +140,12 @@ public sealed class ImportTests(PostgresFixture postgres)
 
         // A draining node answers 503 with the reason. Neither opens new connections to it; HAProxy marks it down,
         // while dcp keeps the existing ones.
-        pageB.HealthyPaths = [];
-        await balancers.Haproxy.WaitForAsync("psql/cockroach2", "DOWN");
-        await balancers.Dcp.WaitForAsync("psql/cockroach2", "DRAIN");
+        healthB.HealthyPaths = [];
+        await balancers.Haproxy.WaitForStatusAsync("psql/cockroach2", "DOWN");
+        await balancers.Dcp.WaitForStatusAsync("psql/cockroach2", "DRAIN");
         await AssertSameTargetsAsync(balancers, 6, "aaaccc");
 
-        await pageC.DisposeAsync();
+        await healthC.DisposeAsync();
         await WaitForStatesAsync(balancers, "cockroach1 UP L7OK", "cockroach3 DOWN L4CON");
         await AssertSameTargetsAsync(balancers, 3, "aaa");
     }
@@ -156,13 +156,13 @@ public sealed class ImportTests(PostgresFixture postgres)
         await using GreetingServer a = new("a"),
             b = new("b"),
             c = new("c");
-        await using HealthEndpoint pageA = new("/primary"),
-            pageB = new("/replica"),
-            pageC = new("/replica");
+        await using HealthEndpoint healthA = new("/primary"),
+            healthB = new("/replica"),
+            healthC = new("/replica");
         var servers = $$"""
-                server node1 127.0.0.1:{{a.Port}} maxconn 100 check port {{pageA.Port}}
-                server node2 127.0.0.1:{{b.Port}} maxconn 100 check port {{pageB.Port}}
-                server node3 127.0.0.1:{{c.Port}} maxconn 100 check port {{pageC.Port}}
+                server node1 127.0.0.1:{{a.Port}} maxconn 100 check port {{healthA.Port}}
+                server node2 127.0.0.1:{{b.Port}} maxconn 100 check port {{healthB.Port}}
+                server node3 127.0.0.1:{{c.Port}} maxconn 100 check port {{healthC.Port}}
             """;
         await using var balancers = await BalancerPair.StartAsync(
             FormatPatroniConfig(servers),
@@ -203,7 +203,7 @@ public sealed class ImportTests(PostgresFixture postgres)
         // A failover: sessions on the old primary are closed, and new ones go to the new primary.
         foreach (var balancer in balancers.Balancers)
         {
-            (pageA.HealthyPaths, pageB.HealthyPaths) = (["/primary"], ["/replica"]);
+            (healthA.HealthyPaths, healthB.HealthyPaths) = (["/primary"], ["/replica"]);
             await balancer.GetStatsAsync(rows =>
                 rows["primary/node1"]["status"] == "UP" && rows["primary/node2"]["status"] == "DOWN"
             );
@@ -211,7 +211,7 @@ public sealed class ImportTests(PostgresFixture postgres)
             using (held)
             {
                 Assert.Equal('a', name);
-                (pageA.HealthyPaths, pageB.HealthyPaths) = ([], ["/primary"]);
+                (healthA.HealthyPaths, healthB.HealthyPaths) = ([], ["/primary"]);
                 Assert.Equal((balancer, "end"), (balancer, await SocketPair.ReadEventAsync(held)));
             }
 
@@ -321,11 +321,11 @@ public sealed class ImportTests(PostgresFixture postgres)
         );
     }
 
-    /// <summary>Line and subject of all that the import has said to be left out.</summary>
+    /// <summary>Returns the line number and subject of everything that the import skipped.</summary>
     private static string[] GetSkippedLines(BalancerPair balancers) =>
         [
             .. balancers
-                .Import.Error.Split('\n')
+                .ImportResult.Error.Split('\n')
                 .Where(line => line.Contains("not imported: ", StringComparison.Ordinal))
                 .Select(line =>
                     line[(line.IndexOf(".cfg:", StringComparison.Ordinal) + 5)..]
@@ -334,7 +334,9 @@ public sealed class ImportTests(PostgresFixture postgres)
                 ),
         ];
 
-    /// <summary>Until both say so of their servers: name, status, and the check's code where it is given.</summary>
+    /// <summary>
+    /// Waits until both balancers report the expected server states: name, status, and optionally the check's code.
+    /// </summary>
     private static async Task WaitForStatesAsync(BalancerPair balancers, params string[] expected)
     {
         foreach (var balancer in balancers.Balancers)
@@ -351,9 +353,9 @@ public sealed class ImportTests(PostgresFixture postgres)
     }
 
     /// <summary>
-    /// The names that so many clients get that all stay until the last has come, in alphabetical order.
+    /// Opens connections that all stay open, and compares their sorted greetings.
     /// </summary>
-    private static async Task AssertSameTargetsAsync(BalancerPair balancers, int clients, string names)
+    private static async Task AssertSameTargetsAsync(BalancerPair balancers, int clients, string expectedGreetings)
     {
         foreach (var balancer in balancers.Balancers)
         {
@@ -365,7 +367,10 @@ public sealed class ImportTests(PostgresFixture postgres)
             for (var i = 0; i < clients; i++)
                 held.Add(await GreetingServer.ReadGreetingAsync(balancer["in"]));
             held.ForEach(one => one.Socket.Dispose());
-            Assert.Equal((balancer, names), (balancer, string.Concat(held.Select(one => one.Name).Order())));
+            Assert.Equal(
+                (balancer, expectedGreetings),
+                (balancer, string.Concat(held.Select(one => one.Name).Order()))
+            );
         }
     }
 
@@ -375,8 +380,8 @@ public sealed class ImportTests(PostgresFixture postgres)
         var dcpStats = await balancers.Dcp.GetStatsAsync(IsSettled);
         foreach (var server in servers)
         {
-            var haproxyRow = Row(haproxyStats, server);
-            var dcpRow = Row(dcpStats, server);
+            var haproxyRow = FindRow(haproxyStats, server);
+            var dcpRow = FindRow(dcpStats, server);
             foreach (
                 var column in server == "BACKEND"
                     ? s_comparedColumns
@@ -389,10 +394,10 @@ public sealed class ImportTests(PostgresFixture postgres)
         }
 
         bool IsSettled(IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> rows) =>
-            servers.All(server => Row(rows, server)["scur"] == "0");
+            servers.All(server => FindRow(rows, server)["scur"] == "0");
     }
 
-    private static IReadOnlyDictionary<string, string> Row(
+    private static IReadOnlyDictionary<string, string> FindRow(
         IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> rows,
         string server
     ) =>

@@ -22,20 +22,20 @@ public sealed class OpenTransactionTests
         await using var reader = await pooler.ConnectAsync();
         await Eventually.EqualAsync("0 on", ReadAsync);
 
-        await using var batch = await cluster.Primary.ConnectAsync("app", Users.Admin);
-        await batch.ExecuteAsync("begin; insert into batch values (0)");
+        await using var batchWriter = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await batchWriter.ExecuteAsync("begin; insert into batch values (0)");
         for (var rows = 1; rows <= 10; rows++)
         {
             await admin.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");
             await admin.ExecuteAsync("begin; insert into t values (0); rollback");
-            await batch.ExecuteAsync("savepoint s; insert into batch values (1); release s");
+            await batchWriter.ExecuteAsync("savepoint s; insert into batch values (1); release s");
             Assert.Equal($"{rows} on", await ReadAsync());
         }
 
         // The standbys have all that is on the disk, and the newest transaction, but not this older one.
         await admin.ExecuteAsync("set synchronous_commit = off; begin; insert into t values (1)");
-        await using var newer = await cluster.Primary.ConnectAsync("app", Users.Admin);
-        await newer.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");
+        await using var newerWriter = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await newerWriter.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");
         Assert.Equal("11 on", await ReadAsync());
         await admin.ExecuteAsync("commit");
         Assert.StartsWith("12 ", await ReadAsync(), StringComparison.Ordinal);

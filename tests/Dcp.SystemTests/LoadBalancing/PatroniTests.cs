@@ -22,12 +22,12 @@ public sealed class PatroniTests(ITestOutputHelper output)
             {
                 await cluster.SwitchOverAsync(primary);
                 load.RecordFault();
-                var next = await cluster.WaitForNewPrimaryAsync(primary);
+                var newPrimary = await cluster.WaitForNewPrimaryAsync(primary);
                 await cluster.WaitUntilHealthyAsync();
 
                 // Reads leave the new primary for the standbys.
                 await pooler.WaitForConsoleAsync("SHOW SERVERS", servers =>
-                    !servers.Split('\n').Any(line => line.Contains("|app_ro|") && line.Contains(next.Address))
+                    !servers.Split('\n').Any(line => line.Contains("|app_ro|") && line.Contains(newPrimary.Address))
                 );
             }
         );
@@ -50,9 +50,9 @@ public sealed class PatroniTests(ITestOutputHelper output)
             {
                 primary.Freeze(true);
                 load.RecordFault();
-                var frozen = Delay.ElapseAsync(s_freezeDuration);
+                var freezeDelay = Delay.ElapseAsync(s_freezeDuration);
                 await cluster.WaitForNewPrimaryAsync(primary);
-                await frozen;
+                await freezeDelay;
                 primary.Freeze(false);
                 await cluster.WaitUntilHealthyAsync();
             }
@@ -97,20 +97,20 @@ public sealed class PatroniTests(ITestOutputHelper output)
         );
 
     private async Task RunAsync(
-        Func<PatroniCluster, PoolerProcess, FailoverLoad, PatroniHost, Task> fault,
+        Func<PatroniCluster, PoolerProcess, FailoverLoad, PatroniHost, Task> injectFault,
         [CallerMemberName] string name = ""
     )
     {
         await using var cluster = await PatroniCluster.StartAsync();
         await using var pooler = await DcpProcess.StartAsync(PatroniGuide.ConfigFor(cluster));
         await using var load = await FailoverLoad.StartAsync(pooler);
-        // A new primary without the table would not be the fault that is tried.
+        // The standbys must have the load's table before the fault, or the new primary would lack it.
         await cluster.WaitUntilReplayedAsync();
         var primary = await cluster.WaitForPrimaryAsync();
-        await fault(cluster, pooler, load, primary);
+        await injectFault(cluster, pooler, load, primary);
         await load.WaitForWritesAsync();
         var stats = await load.FinishAsync(await cluster.WaitForPrimaryAsync());
         output.WriteLine(stats.Describe(name));
-        Assert.True(stats.Lost == 0, $"{stats.Lost} acknowledged rows are lost.\n{pooler.Log}");
+        Assert.True(stats.LostRows == 0, $"{stats.LostRows} acknowledged rows are lost.\n{pooler.Log}");
     }
 }

@@ -22,8 +22,8 @@ public sealed class PolicyTests(PostgresFixture postgres)
                         [frontend in{i}]
                         bind = 127.0.0.1:{ports[policy]}
                         balance = {policy}
-                        server a = 127.0.0.1:{a.Port} weight=3 {FormatFrontend(policy)}
-                        server b = 127.0.0.1:{b.Port} {FormatFrontend(policy)}
+                        server a = 127.0.0.1:{a.Port} weight=3 {GetMaxconnOption(policy)}
+                        server b = 127.0.0.1:{b.Port} {GetMaxconnOption(policy)}
                         server c = 127.0.0.1:{c.Port} backup
 
                         """
@@ -33,13 +33,13 @@ public sealed class PolicyTests(PostgresFixture postgres)
 
         // With clients that come one after the other, one that has just left may still be counted; it must not take the
         // place of the next one.
-        static string FormatFrontend(string policy) => policy is "leastconn" or "first" ? "maxconn=2" : "";
+        static string GetMaxconnOption(string policy) => policy is "leastconn" or "first" ? "maxconn=2" : "";
         var greetings = await GreetingServer.ReadGreetingsAsync(ports["roundrobin"], 12);
         Assert.Equal((9, 3), (greetings.Count(name => name == 'a'), greetings.Count(name => name == 'b')));
         Assert.Equal("aab", await ReadGreetingsWhileOpenAsync(ports["leastconn"], 3));
         Assert.Equal("aabb", await ReadGreetingsWhileOpenAsync(ports["first"], 4));
         Assert.Single((await GreetingServer.ReadGreetingsAsync(ports["source"], 6)).Distinct());
-        // The lighter one is chosen where both draws fall on it, one time in sixteen.
+        // The server with the lower weight is chosen only if both draws pick it, one time in sixteen.
         Assert.Equal(['a', 'b'], (await GreetingServer.ReadGreetingsAsync(ports["random(2)"], 300)).Distinct().Order());
     }
 
@@ -103,7 +103,7 @@ public sealed class PolicyTests(PostgresFixture postgres)
         {
             agent.Greeting = output;
             await pooler.WaitForConsoleAsync("SHOW TARGETS", text =>
-                Row(text, "a") is var cells && cells[4] == status && cells[6] == weight
+                FindRow(text, "a") is var cells && cells[4] == status && cells[6] == weight
             );
             var names = await GreetingServer.ReadGreetingsAsync(port, 6);
             Assert.Equal(status == "no check", names.Contains('a', StringComparison.Ordinal));
@@ -125,7 +125,7 @@ public sealed class PolicyTests(PostgresFixture postgres)
         try
         {
             File.SetUnixFileMode(directory, (UnixFileMode)0b111_111_111);
-            var (port, ipv6Port, unprobed) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
+            var (port, ipv6Port, noKeepalivePort) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
             var config = PoolerConfig.For(postgres.Server);
             config.ExtraSections = $"""
                 [frontend in]
@@ -133,7 +133,7 @@ public sealed class PolicyTests(PostgresFixture postgres)
                 bind = {directory}/.s.PGSQL.{port}
                 server one = 127.0.0.1:{postgres.Port}
                 [frontend unprobed]
-                bind = 127.0.0.1:{unprobed}
+                bind = 127.0.0.1:{noKeepalivePort}
                 tcpka = 0
                 server one = 127.0.0.1:{postgres.Port}
                 """;
@@ -149,15 +149,15 @@ public sealed class PolicyTests(PostgresFixture postgres)
                         .Output
                 );
 
-            await using var probed = await Connections.OpenAsync(port, "app", Users.Trust);
-            await using var silent = await Connections.OpenAsync(unprobed, "app", Users.Trust);
-            // There is one timer for each socket, and until all bytes are acknowledged it is another.
+            await using var keepaliveClient = await Connections.OpenAsync(port, "app", Users.Trust);
+            await using var noKeepaliveClient = await Connections.OpenAsync(noKeepalivePort, "app", Users.Trust);
+            // ss shows one timer per socket, which is the retransmission timer until all bytes are acknowledged.
             await Eventually.MatchAsync(
                 () => ListSocketsAsync(port),
                 sockets => sockets.Contains("timer:(keepalive,", StringComparison.Ordinal),
                 seconds: 30
             );
-            Assert.DoesNotContain("keepalive", await ListSocketsAsync(unprobed), StringComparison.Ordinal);
+            Assert.DoesNotContain("keepalive", await ListSocketsAsync(noKeepalivePort), StringComparison.Ordinal);
         }
         finally
         {
@@ -165,7 +165,7 @@ public sealed class PolicyTests(PostgresFixture postgres)
         }
     }
 
-    /// <summary>Returns when its frontends listen, too.</summary>
+    /// <summary>Starts dcp and waits until its frontends listen.</summary>
     private static async Task<PoolerProcess> StartAsync(PoolerConfig config)
     {
         var pooler = await DcpProcess.StartAsync(config);
@@ -176,7 +176,7 @@ public sealed class PolicyTests(PostgresFixture postgres)
     private static async Task<string> ListSocketsAsync(int port) =>
         (await Tool.RunAsync("ss", ["-tnoH", "state", "established", $"( sport = :{port} )"])).EnsureSuccess().Output;
 
-    /// <summary>The names that so many connections get that all stay open until the last has come.</summary>
+    /// <summary>Opens connections that all stay open, and returns their sorted greetings.</summary>
     private static async Task<string> ReadGreetingsWhileOpenAsync(int port, int count)
     {
         List<(Socket Socket, char Name)> held = [];
@@ -186,16 +186,16 @@ public sealed class PolicyTests(PostgresFixture postgres)
         return Sorted(string.Concat(held.Select(one => one.Name)));
     }
 
-    private static async Task AdminAsync(PoolerProcess pooler, params string[] words) =>
+    private static async Task AdminAsync(PoolerProcess pooler, params string[] arguments) =>
         (
             await DcpProcess.RunAsync([
                 "admin",
                 $"postgresql://{Users.Admin}:{Users.Password}@127.0.0.1:{pooler.Port}/?sslmode=disable",
-                .. words,
+                .. arguments,
             ])
         ).EnsureSuccess();
 
-    private static string[] Row(string text, string name) =>
+    private static string[] FindRow(string text, string name) =>
         text.Split('\n').Single(line => line.StartsWith($"in|frontend|{name}|", StringComparison.Ordinal)).Split('|');
 
     private static string Sorted(string text) => string.Concat(text.Order());

@@ -13,9 +13,12 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
     [Theory]
     [InlineData("send-proxy", "send_proxy_v2")]
     [InlineData("send-proxy-v2", "send_proxy")]
-    public async Task The_client_s_address_goes_from_HAProxy_through_dcp_to_HAProxy(string toDcp, string fromDcp)
+    public async Task The_client_s_address_goes_from_HAProxy_through_dcp_to_HAProxy(
+        string inboundOption,
+        string outboundOption
+    )
     {
-        var (front, middle, back) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
+        var (frontPort, dcpPort, backPort) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
         await using var haproxy = await HaproxyProcess.StartAsync(
             $"""
             global
@@ -27,22 +30,22 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
               timeout client 30s
               timeout server 30s
             listen front
-              bind 127.0.0.1:{front}
+              bind 127.0.0.1:{frontPort}
               log-format "front %ci:%cp"
-              server dcp 127.0.0.1:{middle} {toDcp}
+              server dcp 127.0.0.1:{dcpPort} {inboundOption}
             listen back
-              bind 127.0.0.1:{back} accept-proxy
+              bind 127.0.0.1:{backPort} accept-proxy
               log-format "back %ci:%cp"
               server database 127.0.0.1:{postgres.Port}
             """,
-            front
+            frontPort
         );
         var config = PoolerConfig.For(postgres.Server);
         config.ExtraSections =
-            $"[frontend in]\nbind = 127.0.0.1:{middle}\naccept_proxy = 1\nserver haproxy = 127.0.0.1:{back} "
-            + $"{fromDcp}\n";
+            $"[frontend in]\nbind = 127.0.0.1:{dcpPort}\naccept_proxy = 1\nserver haproxy = 127.0.0.1:{backPort} "
+            + $"{outboundOption}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
-        var conninfo = $"host=127.0.0.1 port={front} dbname=app user={Users.Trust} sslmode=disable";
+        var conninfo = $"host=127.0.0.1 port={frontPort} dbname=app user={Users.Trust} sslmode=disable";
         var result = await Eventually.MatchAsync(
             () => Tool.PsqlAsync(conninfo, "select 42"),
             psql => psql.ExitCode == 0
@@ -61,11 +64,11 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
     [Theory]
     [InlineData("send-proxy", "disable")]
     [InlineData("send-proxy-v2", "require")]
-    public async Task A_pooler_behind_HAProxy_knows_its_clients_by_their_own_address(string header, string encryption)
+    public async Task A_pooler_behind_HAProxy_knows_its_clients_by_their_own_address(string header, string sslMode)
     {
         using CertificateFiles files = new();
         var (certificate, key) = files.Issue("localhost");
-        var (front, port) = (Ports.Reserve(), Ports.Reserve());
+        var (frontPort, port) = (Ports.Reserve(), Ports.Reserve());
         await using var haproxy = await HaproxyProcess.StartAsync(
             $"""
             global
@@ -78,11 +81,11 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
               timeout client 30s
               timeout server 30s
             listen front
-              bind 127.0.0.1:{front}
+              bind 127.0.0.1:{frontPort}
               log-format "front %ci:%cp"
               server dcp 127.0.0.1:{port} {header} source 127.0.0.9
             """,
-            front
+            frontPort
         );
         var config = PoolerConfig.For(
             postgres.Server,
@@ -94,7 +97,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
         );
         await using var pooler = await DcpProcess.StartAsync(config, port);
         await using NpgsqlConnection client = new(
-            $"{Connections.GetConnectionString(front, "app", Users.Trust)};SSL Mode={encryption}"
+            $"{Connections.GetConnectionString(frontPort, "app", Users.Trust)};SSL Mode={sslMode}"
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
 
@@ -112,7 +115,10 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
     [Theory]
     [InlineData("PROXY UNKNOWN\r\n", "login failed")]
     [InlineData("\0\0\0\u0027\0\u0003\0\0user\0trust_user\0database\0lost\0\0", "db=lost")]
-    public async Task A_connection_that_is_reset_at_once_neither_warns_nor_counts_as_local(string sent, string logged)
+    public async Task A_connection_that_is_reset_at_once_neither_warns_nor_counts_as_local(
+        string sent,
+        string forbiddenLogText
+    )
     {
         using CertificateFiles files = new();
         var config = PoolerConfig.For(
@@ -142,7 +148,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
 
         (await Tool.PsqlAsync(pooler.Conninfo(), "select 1")).EnsureSuccess();
         await pooler.WaitForLogAsync("login attempt: db=app");
-        Assert.DoesNotContain(logged, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain(forbiddenLogText, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> ParseAddresses(string log, string prefix) =>

@@ -12,9 +12,9 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// </summary>
 public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
 {
-    private const int Clients = 6;
+    private const int ClientCount = 6;
 
-    private const string Functions = """
+    private const string FunctionsSql = """
         create function add_one(name text) returns int language plpgsql as
           $$ begin execute format('insert into %I values (100, 100)', name); return 1; end $$;
         create function rows_of(name text) returns bigint stable language plpgsql as
@@ -39,7 +39,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         foreach (var database in (string[])["app", "twin"])
         {
             await using var admin = await cluster.Primary.ConnectAsync(database, Users.Trust);
-            await admin.ExecuteAsync(Functions);
+            await admin.ExecuteAsync(FunctionsSql);
             // The default, unless the tests change it for speed. Otherwise commits are visible before standbys can have
             // them.
             await admin.ExecuteAsync("alter role current_user set synchronous_commit = on");
@@ -55,8 +55,10 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         var replayFaults = ToggleReplayAsync(cluster, new Random(seed), stopToken.Token);
         var failures = await Task.WhenAll(
             Enumerable
-                .Range(0, Clients)
-                .Select(number => RunScenarioAsync(cluster, ports, new Random(seed + number), number, cases / Clients))
+                .Range(0, ClientCount)
+                .Select(number =>
+                    RunScenarioAsync(cluster, ports, new Random(seed + number), number, cases / ClientCount)
+                )
         );
         await stopToken.CancelAsync();
         await replayFaults;
@@ -74,8 +76,8 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
             foreach (var standby in cluster.Standbys)
             {
                 await using var admin = await standby.ConnectAsync("postgres", Users.Admin);
-                var word = random.Next(3) == 0 ? "pause" : "resume";
-                await admin.ExecuteAsync($"select pg_wal_replay_{word}()");
+                var action = random.Next(3) == 0 ? "pause" : "resume";
+                await admin.ExecuteAsync($"select pg_wal_replay_{action}()");
             }
 
             await Delay.ElapseAsync(random.Next(20, 400));
@@ -102,21 +104,21 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         var table = $"t{number}";
         for (var i = 0; i < cases; i++)
         {
-            using Pool pool = new(
+            using ClientPool pool = new(
                 await Task.WhenAll(ports.Select(port => RawClient.LogInAsync(port, "app", Users.Trust)))
             );
-            var pooled = pool.Clients[0];
+            var pooled = pool.ClientCount[0];
             using var direct = await RawClient.LogInAsync(cluster.Primary.Port, "twin", Users.Trust);
             List<string> trace = [];
             foreach (var request in GenerateCase(random, table))
             {
                 if (request is null)
                 {
-                    pooled = pool.Clients[random.Next(ports.Length)];
+                    pooled = pool.ClientCount[random.Next(ports.Length)];
                     continue;
                 }
 
-                trace.Add($"{Array.IndexOf(pool.Clients, pooled)}: {request.Description}");
+                trace.Add($"{Array.IndexOf(pool.ClientCount, pooled)}: {request.Description}");
                 var expected = await direct.QueryAsync(request);
                 var actual = await pooled.QueryAsync(request);
                 if (!expected.SequenceEqual(actual))
@@ -134,7 +136,9 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         return "";
     }
 
-    /// <summary>Null: the application gives its connection back, and takes any from its pool.</summary>
+    /// <summary>
+    /// Generates the requests of one case. Null means that the application switches to a random pooled connection.
+    /// </summary>
     private static IEnumerable<Request?> GenerateCase(Random random, string table)
     {
         yield return Request.Query(
@@ -165,19 +169,19 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
             0 => InTransaction(
                 random,
                 "begin read only",
-                PickLoggedTable(random, table),
-                PickLoggedTable(random, table)
+                GenerateLoggedTableRead(random, table),
+                GenerateLoggedTableRead(random, table)
             ),
             1 => InTransaction(random, "begin", GenerateWrite(random, table), GenerateRead(random, table)),
             2 => InTransaction(
                 random,
                 "begin isolation level repeatable read, read only",
-                PickLoggedTable(random, table)
+                GenerateLoggedTableRead(random, table)
             ),
-            4 => InTransaction(random, "begin", "set transaction read only", PickLoggedTable(random, table)),
+            4 => InTransaction(random, "begin", "set transaction read only", GenerateLoggedTableRead(random, table)),
             3 => Request.Pipeline([
                 Request.Query("set default_transaction_read_only = on"),
-                Request.Query(PickLoggedTable(random, table)),
+                Request.Query(GenerateLoggedTableRead(random, table)),
                 Request.Query(GenerateWrite(random, table)),
                 Request.Query("reset default_transaction_read_only"),
             ]),
@@ -215,7 +219,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         if (random.Next(3) == 0)
             yield return WithRandomProtocol(random, firstStatements[random.Next(firstStatements.Length)]);
         for (var i = random.Next(3); i > 0; i--)
-            yield return WithRandomProtocol(random, PickLoggedTable(random, table));
+            yield return WithRandomProtocol(random, GenerateLoggedTableRead(random, table));
         yield return WithRandomProtocol(random, "show statement_timeout");
         var end = random.Next(3) == 0 ? "rollback" : "commit";
         yield return random.Next(4) == 0
@@ -256,7 +260,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
     }
 
     /// <summary>Standbys have no unlogged tables, and in a transaction the client gets that error.</summary>
-    private static string PickLoggedTable(Random random, string table)
+    private static string GenerateLoggedTableRead(Random random, string table)
     {
         string sql;
         do sql = GenerateRead(random, table);
@@ -282,9 +286,9 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         return all[random.Next(all.Length)];
     }
 
-    private sealed record Pool(RawClient[] Clients) : IDisposable
+    private sealed record ClientPool(RawClient[] ClientCount) : IDisposable
     {
-        public void Dispose() => Array.ForEach(Clients, client => client.Dispose());
+        public void Dispose() => Array.ForEach(ClientCount, client => client.Dispose());
     }
 
     private static string GenerateWrite(Random random, string table)

@@ -134,14 +134,18 @@ public sealed class ReadRoutingTests
             cluster.CreateConfig("reads=declared check_user=postgres")
         );
         foreach (
-            var (sql, state) in new[] { ("declare c cursor with hold for select 1", "0A000"), ("notify news", "25006") }
+            var (sql, sqlState) in new[]
+            {
+                ("declare c cursor with hold for select 1", "0A000"),
+                ("notify news", "25006"),
+            }
         )
         {
             await using var client = await pooler.ConnectAsync();
 
             await BeginOnStandbyAsync(client, IsStandbySql);
             var rejected = await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync(sql));
-            Assert.Equal(state, rejected.SqlState);
+            Assert.Equal(sqlState, rejected.SqlState);
             await client.ExecuteAsync("rollback");
             await client.ExecuteAsync("begin read only");
             await client.ExecuteAsync(sql);
@@ -169,12 +173,12 @@ public sealed class ReadRoutingTests
         await standby.ExecuteAsync("select pg_wal_replay_pause()");
         await Eventually.EqualAsync("paused", () => standby.ScalarAsync("select pg_get_wal_replay_pause_state()"));
         await direct.ExecuteAsync("insert into t values (2)");
-        var waiting = client.ScalarAsync("select max(a) from t");
+        var pendingRead = client.ScalarAsync("select max(a) from t");
         await Delay.ElapseAsync(300);
         await standby.ExecuteAsync("select pg_wal_replay_resume()");
-        Assert.Equal("2", await waiting);
+        Assert.Equal("2", await pendingRead);
 
-        // The transaction has a lock on the table, so the replay stops in front of this one.
+        // The transaction has a lock on the table, so the replay stops before this ALTER TABLE.
         await direct.ExecuteAsync("alter table t add b int; insert into t values (3)");
         Assert.Equal("2", await client.ScalarAsync("select max(a) from t"));
     }
@@ -199,7 +203,7 @@ public sealed class ReadRoutingTests
         using SharedTempDirectory files = new();
         await File.WriteAllTextAsync(files["password"], Users.Password, TestContext.Current.CancellationToken);
 
-        // The hosts are asked for their positions with the entry's own password.
+        // dcp polls the hosts' WAL positions with the entry's own password.
         await using var pooler = await DcpProcess.StartAsync(
             cluster.CreateConfig($"reads=statement user={Users.Scram} password_file={files["password"]}")
         );
@@ -250,28 +254,28 @@ public sealed class ReadRoutingTests
 
     /// <summary>Returns how often a row was missing. Half of the clients read on another connection.</summary>
     /// <param name="until">The client writes 20 rows, and more until this task is done.</param>
-    private static async Task<int> WriteAndReadAsync(PoolerProcess pooler, int client, Task? until = null)
+    private static async Task<int> WriteAndReadAsync(PoolerProcess pooler, int clientNumber, Task? until = null)
     {
         await using var connection = await pooler.ConnectAsync();
         await using var other = await pooler.ConnectAsync();
         foreach (var one in (NpgsqlConnection[])[connection, other])
-            await one.ExecuteAsync($"set dcp.session = 'user-{client}'");
-        var reader = client % 2 == 0 ? connection : other;
+            await one.ExecuteAsync($"set dcp.session = 'user-{clientNumber}'");
+        var reader = clientNumber % 2 == 0 ? connection : other;
         var missed = 0;
         for (var i = 1; i <= 20 || until is { IsCompleted: false }; i++)
         {
-            await connection.ExecuteAsync($"insert into t values ({client}, {i})");
-            // Tries intervals up to the time after which a standby answers, and longer ones.
-            var from = 0;
-            for (var reads = 0; reads < 200 && from < 5; reads++)
+            await connection.ExecuteAsync($"insert into t values ({clientNumber}, {i})");
+            // Reads repeatedly, both before and after a standby has caught up.
+            var standbyReads = 0;
+            for (var reads = 0; reads < 200 && standbyReads < 5; reads++)
             {
                 var actual = await reader.ScalarAsync(
                     "select count(*) || ' ' || pg_catalog.current_setting('in_hot_standby') from t "
-                        + $"where client = {client}"
+                        + $"where client = {clientNumber}"
                 );
                 missed += actual!.StartsWith($"{i} ", StringComparison.Ordinal) ? 0 : 1;
                 if (actual.EndsWith("on", StringComparison.Ordinal))
-                    from++;
+                    standbyReads++;
                 else
                     await Delay.PaceAsync(5);
             }

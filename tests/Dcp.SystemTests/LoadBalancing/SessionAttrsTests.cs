@@ -23,11 +23,11 @@ public sealed class SessionAttrsTests
     {
         await using var cluster = await ClusterFixture.StartAsync();
         var config = cluster.CreateConfig("", ("default_pool_size", 3));
-        var reversed = string.Join(',', cluster.Ports.Split(',').Reverse());
+        var reversed = string.Join(',', cluster.PortList.Split(',').Reverse());
         foreach (var attrs in s_attrs)
         {
-            // Whatever is asked for does not stand in front.
-            var ports = attrs is "read-write" or "primary" ? reversed : cluster.Ports;
+            // The matching host is not the first in the list.
+            var ports = attrs is "read-write" or "primary" ? reversed : cluster.PortList;
             config.Databases[attrs] =
                 $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={ports} dbname=app load_balance_hosts=disable target_session_attrs={attrs}";
         }
@@ -57,8 +57,8 @@ public sealed class SessionAttrsTests
             await direct.ScalarAsync("select pg_reload_conf()");
         }
 
-        // The server heeds the signal in its own time, and new connections only from then on.
-        await Eventually.EqualAsync("on", () => ReadOnlyAsync(cluster.Primary));
+        // The reload is asynchronous, so wait until new connections have the setting.
+        await Eventually.EqualAsync("on", () => GetReadOnlySettingAsync(cluster.Primary));
 
         foreach (var pooler in (PoolerProcess[])[waitingPooler, failFastPooler])
             (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
@@ -86,36 +86,36 @@ public sealed class SessionAttrsTests
         );
     }
 
-    private static async Task<string?> ReadOnlyAsync(PostgresServer server)
+    private static async Task<string?> GetReadOnlySettingAsync(PostgresServer server)
     {
         await using var connection = await server.ConnectAsync("app", Users.Trust);
         return await connection.ScalarAsync("show default_transaction_read_only");
     }
 
-    /// <param name="expected">The expected answer for each; <c>-</c>: no server matches; null: any answer is
+    /// <param name="expected">The expected result for each value: <c>-</c> if no server matches, null if any is
     /// correct.</param>
     private static async Task CompareAsync(
         ClusterFixture cluster,
         PoolerProcess waitingPooler,
         PoolerProcess failFastPooler,
-        (string Attrs, string? Answer)[] expected
+        (string Attrs, string? Response)[] expected
     )
     {
         foreach (var (attrs, response) in expected)
         {
             var pooler = response == "-" ? failFastPooler : waitingPooler;
-            var libpq = await Tool.PsqlAsync(
-                $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={cluster.Ports} dbname=app user={Users.Trust} sslmode=disable target_session_attrs={attrs}",
+            var libpqResult = await Tool.PsqlAsync(
+                $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={cluster.PortList} dbname=app user={Users.Trust} sslmode=disable target_session_attrs={attrs}",
                 IsStandbySql
             );
-            var pool = await Tool.PsqlAsync(pooler.Conninfo(attrs), IsStandbySql);
+            var dcpResult = await Tool.PsqlAsync(pooler.Conninfo(attrs), IsStandbySql);
             Assert.True(
-                response is null || FormatResult(libpq) == response,
-                $"libpq, {attrs}: {libpq.Output}{libpq.Error}"
+                response is null || FormatResult(libpqResult) == response,
+                $"libpq, {attrs}: {libpqResult.Output}{libpqResult.Error}"
             );
             Assert.True(
-                response is null ? pool.ExitCode == 0 : FormatResult(pool) == response,
-                $"dcp, {attrs}: {pool.Output}{pool.Error}\n{pooler.Log}"
+                response is null ? dcpResult.ExitCode == 0 : FormatResult(dcpResult) == response,
+                $"dcp, {attrs}: {dcpResult.Output}{dcpResult.Error}\n{pooler.Log}"
             );
         }
     }

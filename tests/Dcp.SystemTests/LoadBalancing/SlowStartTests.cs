@@ -29,10 +29,10 @@ public sealed class SlowStartTests
         );
         try
         {
-            // A start is none: what has not been down has its whole share.
+            // Slow start does not apply at startup: a server that was never down has its full weight.
             foreach (var balancer in balancers.Balancers)
             {
-                await balancer.WaitForAsync("in/back", "UP");
+                await balancer.WaitForStatusAsync("in/back", "UP");
                 Assert.Equal(
                     (balancer, "bbbbbsssss"),
                     (balancer, Sorted(await GreetingServer.ReadGreetingsAsync(balancer["in"], 10)))
@@ -42,7 +42,7 @@ public sealed class SlowStartTests
             await restarted.DisposeAsync();
             foreach (var balancer in balancers.Balancers)
             {
-                await balancer.WaitForAsync("in/back", "DOWN");
+                await balancer.WaitForStatusAsync("in/back", "DOWN");
                 Assert.Equal(
                     (balancer, "ssssssssss"),
                     (balancer, await GreetingServer.ReadGreetingsAsync(balancer["in"], 10))
@@ -52,14 +52,14 @@ public sealed class SlowStartTests
             restarted = new GreetingServer("b", restartedPort);
             foreach (var balancer in balancers.Balancers)
             {
-                await balancer.WaitForAsync("in/back", "UP");
-                var early = await GreetingServer.ReadGreetingsAsync(balancer["in"], 20);
-                var share = await GetWeightAsync(balancer);
-                // Only where the machine let us ask in time.
-                if (share < 50)
+                await balancer.WaitForStatusAsync("in/back", "UP");
+                var earlyGreetings = await GreetingServer.ReadGreetingsAsync(balancer["in"], 20);
+                var weight = await GetWeightAsync(balancer);
+                // Checked only if the test got here early in the slow start.
+                if (weight < 50)
                     Assert.True(
-                        early.Count(name => name == 'b') < 8,
-                        $"{balancer} sent {early} while the share was {share} of 100"
+                        earlyGreetings.Count(name => name == 'b') < 8,
+                        $"{balancer} sent {earlyGreetings} while the share was {weight} of 100"
                     );
             }
 

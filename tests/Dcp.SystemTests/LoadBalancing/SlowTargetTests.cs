@@ -10,13 +10,13 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// </summary>
 public sealed class SlowTargetTests(PostgresFixture postgres)
 {
-    private static readonly TimeSpan s_slow = TimeSpan.FromSeconds(0.4);
-    private static readonly TimeSpan s_tooSlow = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan s_slowDelay = TimeSpan.FromSeconds(0.4);
+    private static readonly TimeSpan s_timeoutDelay = TimeSpan.FromSeconds(4);
 
     [Fact]
     public async Task Late_checks_count_by_fall_and_rise()
     {
-        await using SlowRelay checks = new(postgres.Port)
+        await using SlowRelay checkRelay = new(postgres.Port)
         {
             SilentConnections = new HashSet<int> { 2, 4, 5, 7 },
         };
@@ -24,13 +24,13 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         config.ExtraSections = $"""
             [frontend in]
             bind = 127.0.0.1:{Ports.Reserve()}
-            server one = 127.0.0.1:{postgres.Port} check=pgsql://:{checks.Port} check_user=postgres inter=1s fastinter=100 downinter=100 check_timeout=4s fall=2 rise=2
+            server one = 127.0.0.1:{postgres.Port} check=pgsql://:{checkRelay.Port} check_user=postgres inter=1s fastinter=100 downinter=100 check_timeout=4s fall=2 rise=2
             """;
         await using var pooler = await DcpProcess.StartAsync(config);
 
         var row = await WaitForRowAsync(pooler, "in|frontend|one|", cells => cells[19].Length >= 9);
 
-        // One late answer is none too many, two in a row are; and it takes two in a row to be back.
+        // One timeout keeps the server up, two in a row mark it down, and two successes in a row restore it.
         Assert.StartsWith("+-+--+-++", row[19], StringComparison.Ordinal);
         Assert.Equal(("UP", "4", "1"), (row[4], row[20], row[21]));
         await pooler.WaitForLogAsync("server in/one is UP");
@@ -46,7 +46,7 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
     [Fact]
     public async Task A_frontend_prefers_the_fast_target_and_drops_the_slow_one_when_checks_time_out()
     {
-        await using SlowRelay slow = new(postgres.Port) { Delay = s_slow };
+        await using SlowRelay slow = new(postgres.Port) { Delay = s_slowDelay };
         await using SlowRelay fast = new(postgres.Port);
         var port = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
@@ -60,7 +60,7 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
             """;
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("process up");
-        await using var held = await HoldSlowAsync(port, slow);
+        await using var held = await ConnectToSlowTargetAsync(port, slow);
 
         var before = await GetSelectionCountsAsync(pooler, "in|frontend|");
         await ConnectAsync(port, 80);
@@ -70,7 +70,7 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         Assert.True(counts[0] > 0 && counts[1] > 2 * counts[0], $"slow: {counts[0]}, fast: {counts[1]}");
         Assert.Equal("UP", (await WaitForRowAsync(pooler, "in|frontend|slow|", _ => true))[4]);
 
-        slow.Delay = s_tooSlow;
+        slow.Delay = s_timeoutDelay;
         await WaitForRowAsync(pooler, "in|frontend|slow|", cells => cells[4] == "DOWN");
         await pooler.WaitForLogAsync("server in/slow is DOWN, reason: L7TOUT");
         before = await GetSelectionCountsAsync(pooler, "in|frontend|");
@@ -90,14 +90,14 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
     [Fact]
     public async Task A_pool_avoids_a_slow_host_until_it_is_fast_again()
     {
-        await using SlowRelay slow = new(postgres.Port) { Delay = s_slow };
+        await using SlowRelay slow = new(postgres.Port) { Delay = s_slowDelay };
         await using SlowRelay fast = new(postgres.Port);
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 6), ("server_idle_timeout", 600));
         config.Databases["app"] =
             $"host=127.0.0.1,127.0.0.1 port={slow.Port},{fast.Port} load_balance_hosts=leastconn check=query check_user=postgres "
             + "inter=500ms fastinter=200ms check_timeout=3s fall=2 rise=2";
         await using var pooler = await DcpProcess.StartAsync(config);
-        var name = $"app|database|127.0.0.1:{slow.Port}|";
+        var slowRowPrefix = $"app|database|127.0.0.1:{slow.Port}|";
         await QueryAsync(pooler, 12, 10);
         await WaitForServersAsync(pooler, [3, 3]);
 
@@ -107,23 +107,23 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
             fast.ResponseCount - before.Fast > 2 * (slow.ResponseCount - before.Slow),
             $"slow: {slow.ResponseCount - before.Slow}, fast: {fast.ResponseCount - before.Fast}"
         );
-        Assert.Equal("UP", (await WaitForRowAsync(pooler, name, _ => true))[4]);
+        Assert.Equal("UP", (await WaitForRowAsync(pooler, slowRowPrefix, _ => true))[4]);
 
-        slow.Delay = s_tooSlow;
-        await WaitForRowAsync(pooler, name, cells => cells[4] == "DOWN");
+        slow.Delay = s_timeoutDelay;
+        await WaitForRowAsync(pooler, slowRowPrefix, cells => cells[4] == "DOWN");
         await pooler.WaitForLogAsync($"server app/127.0.0.1:{slow.Port} is DOWN, reason: L6TOUT");
         await WaitForServersAsync(pooler, [0, 3]);
         await QueryAsync(pooler, 12, 10);
-        Assert.Equal("0", (await WaitForRowAsync(pooler, name, _ => true))[8]);
+        Assert.Equal("0", (await WaitForRowAsync(pooler, slowRowPrefix, _ => true))[8]);
 
         slow.Delay = TimeSpan.Zero;
-        await WaitForRowAsync(pooler, name, cells => cells[4] == "UP");
+        await WaitForRowAsync(pooler, slowRowPrefix, cells => cells[4] == "UP");
         await QueryAsync(pooler, 12, 10);
         await WaitForServersAsync(pooler, [3, 3]);
     }
 
     /// <summary>A client whose server is the slow one.</summary>
-    private static async Task<NpgsqlConnection> HoldSlowAsync(int port, SlowRelay slow)
+    private static async Task<NpgsqlConnection> ConnectToSlowTargetAsync(int port, SlowRelay slow)
     {
         while (true)
         {
@@ -136,7 +136,7 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         }
     }
 
-    /// <summary>Eight clients at a time that connect, ask and leave; none may fail.</summary>
+    /// <summary>Eight clients at a time that connect, run a query and disconnect; none may fail.</summary>
     private static async Task ConnectAsync(int port, int times)
     {
         var left = times;
@@ -154,7 +154,7 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         );
     }
 
-    /// <summary>So many clients, each of which asks so many times; none may fail.</summary>
+    /// <summary>Runs concurrent clients that each send a number of queries. All must succeed.</summary>
     private static Task QueryAsync(PoolerProcess pooler, int clients, int times) =>
         Task.WhenAll(
             Enumerable
@@ -168,10 +168,14 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         );
 
     /// <summary>Connections that each target was given so far.</summary>
-    private static async Task<int[]> GetSelectionCountsAsync(PoolerProcess pooler, string owner) =>
-        [.. (await GetRowsAsync(pooler, owner)).Select(cells => int.Parse(cells[11], CultureInfo.InvariantCulture))];
+    private static async Task<int[]> GetSelectionCountsAsync(PoolerProcess pooler, string rowPrefix) =>
+        [
+            .. (await GetRowsAsync(pooler, rowPrefix)).Select(cells =>
+                int.Parse(cells[11], CultureInfo.InvariantCulture)
+            ),
+        ];
 
-    /// <summary>Until each host has so many servers, at least.</summary>
+    /// <summary>Waits until each host has at least the expected number of servers, or none if that is 0.</summary>
     private static Task<int[]> WaitForServersAsync(PoolerProcess pooler, int[] expected) =>
         Eventually.MatchAsync(
             async () =>

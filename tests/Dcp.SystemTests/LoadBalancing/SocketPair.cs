@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Dcp.SystemTests.LoadBalancing;
 
-/// <summary>A client of a balancer and the socket that its target has got for it, and what each of them sees.</summary>
+/// <summary>Both ends of a connection through a balancer: the client's socket and the target's.</summary>
 internal sealed class SocketPair(Socket client, Socket server) : IDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
@@ -21,7 +21,7 @@ internal sealed class SocketPair(Socket client, Socket server) : IDisposable
         return socket;
     }
 
-    /// <summary>Connects by the balancer, and has said a byte each way.</summary>
+    /// <summary>Connects through the balancer, and sends one byte in each direction.</summary>
     internal static async Task<SocketPair> OpenAsync(int port, TcpListener target)
     {
         var client = await ConnectAsync(port);
@@ -32,7 +32,7 @@ internal sealed class SocketPair(Socket client, Socket server) : IDisposable
         return pair;
     }
 
-    /// <summary>A byte from the target arrives.</summary>
+    /// <summary>Sends a byte from the target, and checks that the client receives it.</summary>
     internal async Task SendFromTargetAsync()
     {
         await Server.SendAsync("a"u8.ToArray());
@@ -45,11 +45,11 @@ internal sealed class SocketPair(Socket client, Socket server) : IDisposable
     internal static async Task<string> ReadEventAsync(Socket socket)
     {
         var buffer = new byte[1];
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_timeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(s_timeout);
         try
         {
-            return await socket.ReceiveAsync(buffer, limit.Token) == 0 ? "end" : $"{(char)buffer[0]}";
+            return await socket.ReceiveAsync(buffer, timeout.Token) == 0 ? "end" : $"{(char)buffer[0]}";
         }
         catch (SocketException exception) when (exception.SocketErrorCode == SocketError.ConnectionReset)
         {

@@ -34,7 +34,7 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
 
     private readonly TcpListener _target = new(IPAddress.Loopback, 0);
 
-    private int Target => ((IPEndPoint)_target.LocalEndpoint).Port;
+    private int TargetPort => ((IPEndPoint)_target.LocalEndpoint).Port;
 
     public void Dispose() => _target.Dispose();
 
@@ -42,7 +42,7 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
     public async Task Every_column_matches_HAProxy_s()
     {
         _target.Start();
-        var closed = Ports.Reserve();
+        var closedPort = Ports.Reserve();
         await using GreetingServer agent = new("up ready\n") { ClosesAfterGreeting = true };
         await using var balancers = await BalancerPair.StartAsync(
             $$"""
@@ -59,19 +59,19 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
               retries 2
             listen plain
               bind 127.0.0.1:{plain}
-              server one 127.0.0.1:{{Target}} weight 3
+              server one 127.0.0.1:{{TargetPort}} weight 3
             listen moved
               bind 127.0.0.1:{moved}
               balance roundrobin
-              server gone 127.0.0.1:{{closed}}
-              server there 127.0.0.1:{{Target}}
+              server gone 127.0.0.1:{{closedPort}}
+              server there 127.0.0.1:{{TargetPort}}
             listen lost
               bind 127.0.0.1:{lost}
               retries 0
-              server gone 127.0.0.1:{{closed}}
+              server gone 127.0.0.1:{{closedPort}}
             listen down
               bind 127.0.0.1:{down}
-              server gone 127.0.0.1:{{closed}} check inter 200 fall 1 rise 4
+              server gone 127.0.0.1:{{closedPort}} check inter 200 fall 1 rise 4
             listen checked
               bind 127.0.0.1:{checked}
               balance leastconn
@@ -81,10 +81,10 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
               server told 127.0.0.1:{{postgres.Port}} agent-check agent-port {{agent.Port}} agent-inter 2s
             listen proxied
               bind 127.0.0.1:{proxied} accept-proxy
-              server one 127.0.0.1:{{Target}}
+              server one 127.0.0.1:{{TargetPort}}
             listen queue
               bind 127.0.0.1:{queue}
-              server one 127.0.0.1:{{Target}} maxconn 1
+              server one 127.0.0.1:{{TargetPort}} maxconn 1
             """,
             "plain",
             "moved",
@@ -137,17 +137,17 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
         }
     }
 
-    /// <summary>A session that ends like this, and is over when it returns.</summary>
-    private async Task RunSessionAsync(Balancer balancer, string proxy, Action<SocketPair> end)
+    /// <summary>Opens a session, ends it with an action, and waits until the balancer no longer counts it.</summary>
+    private async Task RunSessionAsync(Balancer balancer, string proxy, Action<SocketPair> endSession)
     {
         using (var pair = await SocketPair.OpenAsync(balancer[proxy], _target))
-            end(pair);
+            endSession(pair);
         await balancer.GetStatsAsync(rows =>
             rows[$"{proxy}/BACKEND"]["scur"] == "0" && rows[$"{proxy}/FRONTEND"]["scur"] == "0"
         );
     }
 
-    /// <summary>A client that is not passed on.</summary>
+    /// <summary>Asserts that the balancer closes a client instead of forwarding it.</summary>
     private static async Task AssertRejectedAsync(int port, string payload = "")
     {
         using var client = await SocketPair.ConnectAsync(port);
@@ -203,7 +203,7 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
         if (column is "slim" or "iid")
             return int.TryParse(haproxyValue, out _) && int.TryParse(dcpValue, out var number) && number > 0;
 
-        // HAProxy counts the bytes of a session when it feels like it, at the latest when the session is over.
+        // HAProxy counts the bytes of a session at unpredictable times, at the latest when the session is over.
         if (column is "bin" or "bout" && row.StartsWith("queue", StringComparison.Ordinal))
             return long.Parse(dcpValue) >= 0;
         if (column == "lastsess")

@@ -27,7 +27,7 @@ public sealed class TimeoutTests : IDisposable
 
     public TimeoutTests() => _target.Start();
 
-    private int Target => ((IPEndPoint)_target.LocalEndpoint).Port;
+    private int TargetPort => ((IPEndPoint)_target.LocalEndpoint).Port;
 
     public void Dispose() => _target.Dispose();
 
@@ -35,14 +35,17 @@ public sealed class TimeoutTests : IDisposable
     [InlineData("timeout client 3s", "in/one cD")]
     [InlineData("timeout server 3s", "in/one sD")]
     [InlineData("timeout tunnel 3s", "in/one cD")]
-    public async Task An_idle_connection_is_closed_by_the_shorter_timeout(string limit, string end)
+    public async Task An_idle_connection_is_closed_by_the_shorter_timeout(
+        string timeoutLine,
+        string expectedTermination
+    )
     {
         await using var balancers = await StartAsync(
             $"""
             listen in
               bind 127.0.0.1:{"{in}"}
-              {limit}
-              server one 127.0.0.1:{Target}
+              {timeoutLine}
+              server one 127.0.0.1:{TargetPort}
             """,
             "in"
         );
@@ -50,15 +53,18 @@ public sealed class TimeoutTests : IDisposable
         {
             using var pair = await SocketPair.OpenAsync(balancer["in"], _target);
 
-            // HAProxy ends the side across from the one that was silent too long, and the other when that has left; dcp
-            // ends both at once.
-            var (first, second) = end.EndsWith("sD", StringComparison.Ordinal)
+            // HAProxy first closes the side opposite the idle one, and the idle side after that. dcp closes both at
+            // once.
+            var (first, second) = expectedTermination.EndsWith("sD", StringComparison.Ordinal)
                 ? (pair.Client, pair.Server)
                 : (pair.Server, pair.Client);
             Assert.Equal("end", await SocketPair.ReadEventAsync(first));
             first.Dispose();
             Assert.Equal("end", await SocketPair.ReadEventAsync(second));
-            Assert.Equal((balancer, end), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
+            Assert.Equal(
+                (balancer, expectedTermination),
+                (balancer, await balancer.GetTerminationAsync(pair.ClientPort))
+            );
         }
     }
 
@@ -72,12 +78,12 @@ public sealed class TimeoutTests : IDisposable
               timeout client 3s
               timeout server 3s
               timeout tunnel 60s
-              server one 127.0.0.1:{Target}
+              server one 127.0.0.1:{TargetPort}
             listen later
               bind 127.0.0.1:{"{later}"}
               timeout client 6s
               timeout server 6s
-              server one 127.0.0.1:{Target}
+              server one 127.0.0.1:{TargetPort}
             """,
             "tunnel",
             "later"
@@ -103,7 +109,7 @@ public sealed class TimeoutTests : IDisposable
               bind 127.0.0.1:{"{in}"}
               timeout client 4s
               timeout server 4s
-              server one 127.0.0.1:{Target}
+              server one 127.0.0.1:{TargetPort}
             """,
             "in"
         );
@@ -111,16 +117,16 @@ public sealed class TimeoutTests : IDisposable
         {
             using var busy = await SocketPair.OpenAsync(balancer["in"], _target);
             using var idle = await SocketPair.OpenAsync(balancer["in"], _target);
-            var ended = SocketPair.ReadEventAsync(idle.Client);
+            var idleEvent = SocketPair.ReadEventAsync(idle.Client);
             var (from, to) = fromServer ? (busy.Server, busy.Client) : (busy.Client, busy.Server);
-            while (!ended.IsCompleted)
+            while (!idleEvent.IsCompleted)
             {
                 await from.SendAsync("x"u8.ToArray());
                 Assert.Equal("x", await SocketPair.ReadEventAsync(to));
-                await Task.WhenAny(ended, Delay.PaceAsync(100));
+                await Task.WhenAny(idleEvent, Delay.PaceAsync(100));
             }
 
-            Assert.Equal("end", await ended);
+            Assert.Equal("end", await idleEvent);
             await busy.SendFromTargetAsync();
         }
     }
@@ -133,7 +139,7 @@ public sealed class TimeoutTests : IDisposable
             listen in
               bind 127.0.0.1:{"{in}"}
               timeout queue 3s
-              server one 127.0.0.1:{Target} maxconn 1
+              server one 127.0.0.1:{TargetPort} maxconn 1
             """,
             "in"
         );
@@ -157,13 +163,13 @@ public sealed class TimeoutTests : IDisposable
     [Fact]
     public async Task After_a_connect_timeout_the_next_target_is_tried()
     {
-        // Its queue is full and no connection is accepted: the kernel does not answer further SYNs.
+        // This listener's backlog is full and no connection is accepted: the kernel does not answer further SYNs.
         using TcpListener fullListener = new(IPAddress.Loopback, 0);
         fullListener.Start(0);
-        List<Socket> queue = [];
+        List<Socket> backlogSockets = [];
         try
         {
-            await FillBacklogAsync(fullListener, queue);
+            await FillBacklogAsync(fullListener, backlogSockets);
             await using var balancers = await StartAsync(
                 $"""
                 listen alone
@@ -178,7 +184,7 @@ public sealed class TimeoutTests : IDisposable
                   option redispatch
                   retries 1
                   server deaf 127.0.0.1:{((IPEndPoint)fullListener.LocalEndpoint).Port} maxconn 10
-                  server one 127.0.0.1:{Target} maxconn 10
+                  server one 127.0.0.1:{TargetPort} maxconn 10
                 """,
                 "alone",
                 "two"
@@ -193,14 +199,14 @@ public sealed class TimeoutTests : IDisposable
                 );
 
                 var pair = await SocketPair.OpenAsync(balancer["two"], _target);
-                var client = pair.ClientPort;
+                var clientPort = pair.ClientPort;
                 pair.Dispose();
-                Assert.Equal((balancer, "two/one --"), (balancer, await balancer.GetTerminationAsync(client)));
+                Assert.Equal((balancer, "two/one --"), (balancer, await balancer.GetTerminationAsync(clientPort)));
             }
         }
         finally
         {
-            queue.ForEach(socket => socket.Dispose());
+            backlogSockets.ForEach(socket => socket.Dispose());
         }
     }
 
@@ -211,7 +217,7 @@ public sealed class TimeoutTests : IDisposable
             $"""
             listen in
               bind 127.0.0.1:{"{in}"}
-              server one 127.0.0.1:{Target}
+              server one 127.0.0.1:{TargetPort}
             """,
             "in"
         );
@@ -253,19 +259,21 @@ public sealed class TimeoutTests : IDisposable
         }
     }
 
-    private static Task<BalancerPair> StartAsync(string file, params string[] ports) =>
-        BalancerPair.StartAsync(Defaults + file, ports);
+    private static Task<BalancerPair> StartAsync(string configText, params string[] ports) =>
+        BalancerPair.StartAsync(Defaults + configText, ports);
 
-    private static async Task FillBacklogAsync(TcpListener listener, List<Socket> queue)
+    private static async Task FillBacklogAsync(TcpListener listener, List<Socket> backlogSockets)
     {
         for (var i = 0; i < 8; i++)
         {
             Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-            queue.Add(socket);
-            var connected = socket.ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken).AsTask();
-            if (await Task.WhenAny(connected, Delay.ElapseAsync(3000)) != connected)
+            backlogSockets.Add(socket);
+            var connectTask = socket
+                .ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken)
+                .AsTask();
+            if (await Task.WhenAny(connectTask, Delay.ElapseAsync(3000)) != connectTask)
                 return;
-            await connected;
+            await connectTask;
         }
 
         Assert.Fail("the kernel takes any number of connections that nobody accepts");

@@ -13,7 +13,7 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
     public void Dispose() => _files.Dispose();
 
     /// <summary>A host of its own for each server, so that all have the same port for checks.</summary>
-    private static readonly PostgresOptions s_hosts = new()
+    private static readonly PostgresOptions s_postgresOptions = new()
     {
         Hba = PostgresOptions.HbaForStandbys,
         Settings = new Dictionary<string, string>
@@ -26,13 +26,13 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task Applications_find_the_primary_and_the_standby_where_HAProxy_and_PgBouncer_had_them()
     {
-        await using var primary = await PostgresServer.StartAsync(s_hosts);
+        await using var primary = await PostgresServer.StartAsync(s_postgresOptions);
         await using var standby = await primary.StartStandbyAsync();
-        var patroni = Ports.Reserve();
-        await using HealthEndpoint primaryHealth = new(IPAddress.Parse("127.0.0.2"), patroni, "/primary"),
-            standbyHealth = new(IPAddress.Parse("127.0.0.3"), patroni, "/replica");
-        var (writes, reads) = (Ports.Reserve(), Ports.Reserve());
-        var haproxy = $"""
+        var patroniPort = Ports.Reserve();
+        await using HealthEndpoint primaryHealth = new(IPAddress.Parse("127.0.0.2"), patroniPort, "/primary"),
+            standbyHealth = new(IPAddress.Parse("127.0.0.3"), patroniPort, "/replica");
+        var (writePort, readPort) = (Ports.Reserve(), Ports.Reserve());
+        var haproxyConfig = $"""
             defaults
                 mode tcp
                 timeout connect 4s
@@ -41,36 +41,40 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
                 timeout check 10s
                 default-server inter 1s fall 3 rise 1 on-marked-down shutdown-sessions
             listen primary
-                bind 127.0.0.1:{writes}
+                bind 127.0.0.1:{writePort}
                 option httpchk OPTIONS /primary
                 http-check expect status 200
-                server pg1 127.0.0.2:{primary.Port} maxconn 100 check port {patroni}
-                server pg2 127.0.0.3:{standby.Port} maxconn 100 check port {patroni}
+                server pg1 127.0.0.2:{primary.Port} maxconn 100 check port {patroniPort}
+                server pg2 127.0.0.3:{standby.Port} maxconn 100 check port {patroniPort}
             listen standbys
-                bind 127.0.0.1:{reads}
+                bind 127.0.0.1:{readPort}
                 option httpchk OPTIONS /replica
                 http-check expect status 200
-                server pg1 127.0.0.2:{primary.Port} maxconn 100 check port {patroni}
-                server pg2 127.0.0.3:{standby.Port} maxconn 100 check port {patroni}
+                server pg1 127.0.0.2:{primary.Port} maxconn 100 check port {patroniPort}
+                server pg2 127.0.0.3:{standby.Port} maxconn 100 check port {patroniPort}
             """;
-        await File.WriteAllTextAsync(_files["haproxy.cfg"], $"{haproxy}\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            _files["haproxy.cfg"],
+            $"{haproxyConfig}\n",
+            TestContext.Current.CancellationToken
+        );
         await File.WriteAllTextAsync(
             _files["userlist.txt"],
             $"\"{Users.Trust}\" \"{Users.Password}\"\n\"{Users.Admin}\" \"{Users.Password}\"\n",
             TestContext.Current.CancellationToken
         );
-        PoolerConfig config = new() { Databases = { ["app"] = $"host=127.0.0.1 port={writes}" } };
+        PoolerConfig config = new() { Databases = { ["app"] = $"host=127.0.0.1 port={writePort}" } };
         config.Settings["auth_file"] = _files["userlist.txt"];
         config.Settings["unix_socket_dir"] = _files.Path;
 
         ToolResult import;
         int port;
-        await using (await HaproxyProcess.StartAsync(haproxy, writes))
+        await using (await HaproxyProcess.StartAsync(haproxyConfig, writePort))
         await using (var pgbouncer = await PgBouncerProcess.StartAsync(config))
         {
             port = pgbouncer.Port;
-            await WaitForRoleAsync(writes, "false");
-            await WaitForRoleAsync(reads, "true");
+            await WaitForRoleAsync(writePort, "false");
+            await WaitForRoleAsync(readPort, "true");
             // Last, because HAProxy may cut PgBouncer's connections until it has checked all hosts.
             await WaitForRoleAsync(port, "false");
             import = await DcpProcess.RunAsync([
@@ -88,8 +92,8 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
             targets.Trim().Split('\n').All(row => row.Contains("L7", StringComparison.Ordinal))
         );
         Assert.Equal("false", await QueryRoleAsync(port));
-        Assert.Equal("false", await QueryRoleAsync(writes));
-        Assert.Equal("true", await QueryRoleAsync(reads));
+        Assert.Equal("false", await QueryRoleAsync(writePort));
+        Assert.Equal("true", await QueryRoleAsync(readPort));
     }
 
     [Fact]
@@ -97,11 +101,11 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
     {
         int[] ports = [Ports.Reserve(), Ports.Reserve(), Ports.Reserve()];
         var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _files.Path));
-        Listen(ports[0], ports[1]);
+        SetListenPorts(ports[0], ports[1]);
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await Connections.OpenAsync(ports[0], "app", Users.Trust);
 
-        Listen(ports[0], ports[2]);
+        SetListenPorts(ports[0], ports[2]);
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         Assert.Equal(0, await old.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
@@ -117,7 +121,7 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
         );
         Assert.Equal(SocketError.ConnectionRefused, rejected.SocketErrorCode);
 
-        void Listen(int one, int two) =>
+        void SetListenPorts(int one, int two) =>
             config.Databases["app_ro"] =
                 $"host=127.0.0.1 port={postgres.Port} dbname=app application_name=here "
                 + $"listen=127.0.0.1:{one},127.0.0.1:{two}";
@@ -159,24 +163,24 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
     }
 
     /// <summary>
-    /// HAProxy takes every server for up before its first check, and uses them in turn: only several equal answers show
-    /// that it knows which is which. If the first check finds that a server is the wrong one, HAProxy cuts its
+    /// HAProxy takes every server for up before its first check, and uses them in turn: only several equal results show
+    /// that it knows their roles. If the first check finds that a server is the wrong one, HAProxy cuts its
     /// connections.
     /// </summary>
-    private static Task WaitForRoleAsync(int port, string inRecovery) =>
+    private static Task WaitForRoleAsync(int port, string expectedInRecovery) =>
         Eventually.EqualAsync(
-            inRecovery,
+            expectedInRecovery,
             async () =>
             {
                 try
                 {
                     for (var i = 0; i < 4; i++)
                     {
-                        if (await QueryRoleAsync(port) is var role && role != inRecovery)
+                        if (await QueryRoleAsync(port) is var role && role != expectedInRecovery)
                             return role;
                     }
 
-                    return inRecovery;
+                    return expectedInRecovery;
                 }
                 catch (NpgsqlException exception) when (exception is not PostgresException)
                 {

@@ -5,7 +5,7 @@ namespace Dcp.SystemTests.Packaging;
 /// <summary>The Helm chart, with the values that the manual shows.</summary>
 public sealed class ChartTests
 {
-    private static string Helm => FetchedTool.Find("kubernetes-helm", "helm");
+    private static string HelmPath => FetchedTool.Find("kubernetes-helm", "helm");
 
     [Fact]
     public async Task Pods_with_the_rendered_configuration_serve_and_pass_cancel_requests_on() =>
@@ -19,7 +19,7 @@ public sealed class ChartTests
                 "for the old pod through the new one: True",
                 "for the new pod through an old one: True",
             ],
-            await Sandbox.RunAsync("pods.py", Helm)
+            await Sandbox.RunAsync("pods.py", HelmPath)
         );
 
     [Theory]
@@ -31,9 +31,9 @@ public sealed class ChartTests
     public async Task An_error_in_the_values_is_rejected(string value, string expected)
     {
         var chart = Path.Combine(DcpBinary.Root, "packaging", "helm", "dcp");
-        const string good = "--set=image.repository=dcp,databases.app=host=db,usersSecret=users";
+        const string validValues = "--set=image.repository=dcp,databases.app=host=db,usersSecret=users";
 
-        var result = await Tool.RunAsync(Helm, ["template", chart, good, "--set", value]);
+        var result = await Tool.RunAsync(HelmPath, ["template", chart, validValues, "--set", value]);
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(expected, result.Error, StringComparison.Ordinal);
@@ -52,7 +52,7 @@ public sealed class ChartTests
             ],
             await Sandbox.RunAsync(
                 "apiserver.py",
-                Helm,
+                HelmPath,
                 Path.GetDirectoryName(FetchedTool.Find("kubernetes", "kube-apiserver"))!
             )
         );

@@ -4,7 +4,7 @@ namespace Dcp.SystemTests.Packaging;
 public sealed class ComposeTests
 {
     [Fact]
-    public async Task The_image_replaces_those_of_PgBouncer() =>
+    public async Task The_image_can_replace_common_PgBouncer_images() =>
         Assert.Equal(
             [
                 "url-alone: healthy; 5432 and 6432 serve in transaction pooling; SIGTERM waits for clients",

@@ -25,7 +25,7 @@ internal sealed class DebianHost : IAsyncDisposable
 
     private DebianHost(Process process, string directory) => (_process, _directory) = (process, directory);
 
-    /// <summary>Skips the test, with the reason, where there can be none.</summary>
+    /// <summary>Boots a host. Skips the test, with the reason, if this machine cannot run one.</summary>
     internal static async Task<DebianHost> StartAsync(string release)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a host of its own needs root");
@@ -39,9 +39,9 @@ internal sealed class DebianHost : IAsyncDisposable
             RedirectStandardOutput = true,
         };
         var process = Process.Start(info) ?? throw new InvalidOperationException($"could not start {s_script}");
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_startTimeout);
-        var output = await process.StandardOutput.ReadLineAsync(limit.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(s_startTimeout);
+        var output = await process.StandardOutput.ReadLineAsync(timeout.Token);
         Assert.True(output is ['u', 'p', ' ', ..], $"the host did not start: {output}");
         return new DebianHost(process, output[3..]);
     }
@@ -52,9 +52,9 @@ internal sealed class DebianHost : IAsyncDisposable
 
     /// <summary>Runs a Bash script as root, and returns its output without the last line's end.</summary>
     internal async Task<string> RunAsync(string script) =>
-        (await TryAsync(script)).EnsureSuccess().Output.TrimEnd('\n');
+        (await TryRunAsync(script)).EnsureSuccess().Output.TrimEnd('\n');
 
-    internal Task<ToolResult> TryAsync(string script) =>
+    internal Task<ToolResult> TryRunAsync(string script) =>
         Tool.RunAsync(s_script, ["run", _directory, "bash", "-c", script], TimeSpan.FromMinutes(5));
 
     internal async Task CopyAsync(string file, string target) =>

@@ -2,15 +2,15 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Packaging;
 
-/// <summary>The Debian package as administrators have it, on whole hosts of each release that it is for.</summary>
+/// <summary>Installs the Debian package on complete hosts of each supported release.</summary>
 [Trait("Category", "Slow")]
 public sealed class DebianPackageTests
 {
-    private const string Package = "/tmp/package.deb";
-    private const string Tools = "/tmp/tools.deb";
-    private const string MainProcess = "systemctl show --property MainPID --value";
+    private const string PackagePath = "/tmp/package.deb";
+    private const string ToolsPackagePath = "/tmp/tools.deb";
+    private const string MainPidCommand = "systemctl show --property MainPID --value";
 
-    /// <summary>A client that stays for as long as /run/stay is there, and asks something all the time.</summary>
+    /// <summary>Starts a client that sends queries continuously while /run/stay exists.</summary>
     private const string StartClientScript = """
         touch /run/stay
         while [ -e /run/stay ]; do echo 'select 1;'; sleep 0.1; done |
@@ -18,7 +18,7 @@ public sealed class DebianPackageTests
         until grep -q 1 /run/answers; do sleep 0.1; done
         """;
 
-    /// <summary>The client had no errors, and still gets answers.</summary>
+    /// <summary>Checks that the client still gets results and no errors, and stops it.</summary>
     private const string CheckClientScript = """
         : >/run/answers
         sleep 1
@@ -32,7 +32,7 @@ public sealed class DebianPackageTests
     {
         await using var host = await StartAsync(release);
         await host.RunAsync("systemctl disable --now pgbouncer");
-        await host.RunAsync($"dpkg --install {Package}");
+        await host.RunAsync($"dpkg --install {PackagePath}");
 
         Assert.Equal("active", await host.RunAsync("systemctl is-active dcp"));
         Assert.EndsWith(
@@ -49,13 +49,13 @@ public sealed class DebianPackageTests
 
         await host.RunAsync("echo '\"app\" \"secret\"' >>/etc/dcp/userlist.txt && systemctl reload dcp");
         await host.RunAsync(StartClientScript);
-        var before = await host.RunAsync($"{MainProcess} dcp");
-        await host.RunAsync($"dpkg --install {Package}");
-        Assert.NotEqual(before, await host.RunAsync($"{MainProcess} dcp"));
+        var oldPid = await host.RunAsync($"{MainPidCommand} dcp");
+        await host.RunAsync($"dpkg --install {PackagePath}");
+        Assert.NotEqual(oldPid, await host.RunAsync($"{MainPidCommand} dcp"));
         await host.RunAsync(CheckClientScript);
 
         Assert.Contains("Requires the dcp-tools package", await host.RunAsync("dcp help"), StringComparison.Ordinal);
-        await host.RunAsync($"dpkg --install {Tools}");
+        await host.RunAsync($"dpkg --install {ToolsPackagePath}");
         Assert.DoesNotContain("dcp-tools", await host.RunAsync("dcp help"), StringComparison.Ordinal);
         Assert.Contains("flights:", await host.RunAsync("dcp workload list"), StringComparison.Ordinal);
 
@@ -74,13 +74,13 @@ public sealed class DebianPackageTests
     {
         await using var host = await StartAsync("bookworm");
         await host.RunAsync("systemctl disable --now pgbouncer");
-        await host.RunAsync($"dpkg --install {Package}");
+        await host.RunAsync($"dpkg --install {PackagePath}");
         await host.RunAsync("systemctl disable --now dcp; systemctl enable --now dcp.socket");
         await host.RunAsync("echo '\"app\" \"secret\"' >>/etc/dcp/userlist.txt");
         const string queryCommand = "PGPASSWORD=secret psql -h localhost -p 6432 -U app -Atc 'select 1' postgres";
 
         Assert.Equal("1", await host.RunAsync(queryCommand));
-        await host.RunAsync($"dpkg --install {Package}");
+        await host.RunAsync($"dpkg --install {PackagePath}");
         await host.RunAsync("systemctl stop dcp");
         Assert.Equal("1", await host.RunAsync(queryCommand));
         Assert.Equal("active", await host.RunAsync("systemctl is-active dcp"));
@@ -98,23 +98,23 @@ public sealed class DebianPackageTests
             systemctl reload pgbouncer
             """
         );
-        await host.RunAsync($"dpkg --install {Package}");
-        Assert.Equal("disabled", (await host.TryAsync("systemctl is-enabled dcp")).Output.Trim());
+        await host.RunAsync($"dpkg --install {PackagePath}");
+        Assert.Equal("disabled", (await host.TryRunAsync("systemctl is-enabled dcp")).Output.Trim());
 
         await host.RunAsync(StartClientScript);
         await host.RunAsync("dcp-as-pgbouncer on");
         Assert.Equal("pgbouncer.service runs dcp", await host.RunAsync("dcp-as-pgbouncer status"));
-        Assert.Contains("dcp", await VersionAsync(host), StringComparison.Ordinal);
+        Assert.Contains("dcp", await GetVersionAsync(host), StringComparison.Ordinal);
         await host.RunAsync(CheckClientScript);
         Assert.Equal("", await host.RunAsync("find /run/postgresql/ -name '*.dcp'"));
 
         await host.RunAsync("dpkg --purge dcp");
-        Assert.DoesNotContain("dcp", await VersionAsync(host), StringComparison.Ordinal);
+        Assert.DoesNotContain("dcp", await GetVersionAsync(host), StringComparison.Ordinal);
         Assert.Equal("active", await host.RunAsync("systemctl is-active pgbouncer"));
         Assert.Equal("", await host.RunAsync("dpkg-divert --list '*pgbouncer*'"));
     }
 
-    private static Task<string> VersionAsync(DebianHost host) =>
+    private static Task<string> GetVersionAsync(DebianHost host) =>
         host.RunAsync(
             "runuser -u postgres -- psql -h /var/run/postgresql -p 6432 -U pgbouncer -Atc 'show version' pgbouncer"
         );
@@ -125,9 +125,9 @@ public sealed class DebianPackageTests
         var host = await DebianHost.StartAsync(release);
         try
         {
-            await host.CopyAsync(server, Package);
-            await host.CopyAsync(tools, Tools);
-            // By this role the clients of the tests log in.
+            await host.CopyAsync(server, PackagePath);
+            await host.CopyAsync(tools, ToolsPackagePath);
+            // The tests' clients log in with this role.
             await host.RunAsync("runuser -u postgres -- psql -qc \"create role app login password 'secret'\"");
             return host;
         }

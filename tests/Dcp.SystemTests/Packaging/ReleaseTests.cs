@@ -9,7 +9,7 @@ public sealed class ReleaseTests
     /// <summary>
     /// Makes a repository in $2 with the packaging of $1, at version 1.2.3, and runs the lines that follow.
     /// </summary>
-    private const string Checkout = """
+    private const string CheckoutScript = """
         set -e
         cd "$1"
         cp -r package packaging LICENSE CHANGELOG.md Directory.Packages.props .gitignore "$2"
@@ -68,9 +68,9 @@ public sealed class ReleaseTests
         );
 
         Assert.Equal("appVersion: 1.2.3", lines[0]);
-        using var bill = JsonDocument.Parse(string.Join('\n', lines[1..]));
+        using var sbom = JsonDocument.Parse(string.Join('\n', lines[1..]));
         Assert.Collection(
-            bill.RootElement.GetProperty("components")
+            sbom.RootElement.GetProperty("components")
                 .EnumerateArray()
                 .Select(one => one.GetProperty("purl").GetString()),
             purl => Assert.Equal("pkg:nuget/npgsql@10.0.3", purl),
@@ -107,9 +107,9 @@ public sealed class ReleaseTests
         Assert.Equal((0, ""), (result.ExitCode, result.Output));
     }
 
-    private static async Task<string[]> RunAsync(SharedTempDirectory checkout, string lines) =>
+    private static async Task<string[]> RunAsync(SharedTempDirectory checkout, string script) =>
         [
-            .. (await Tool.RunAsync("bash", ["-c", Checkout + lines, "release", DcpBinary.Root, checkout.Path]))
+            .. (await Tool.RunAsync("bash", ["-c", CheckoutScript + script, "release", DcpBinary.Root, checkout.Path]))
                 .EnsureSuccess()
                 .Lines,
         ];

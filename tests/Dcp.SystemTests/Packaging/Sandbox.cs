@@ -28,7 +28,7 @@ internal static class Sandbox
             TimeSpan.FromMinutes(10),
             environment: new Dictionary<string, string>
             {
-                ["DCP"] = await DcpBinary.PathAsync(),
+                ["DCP"] = await DcpBinary.GetPathAsync(),
                 ["POSTGRES"] = PostgresPrograms.FindDirectory(),
             }
         );

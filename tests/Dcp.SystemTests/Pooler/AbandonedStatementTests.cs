@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>A pool with one server connection, which the statement of a disconnected client occupies.</summary>
 public sealed class AbandonedStatementTests(PostgresFixture postgres)
 {
-    private const string Insert = "insert into written select 1 from gate";
+    private const string InsertSql = "insert into written select 1 from gate";
 
     private const string Schema = """
         create table gate as select 1 as id;
@@ -17,29 +17,29 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
         create procedure save() language plpgsql as $$ begin perform from gate; perform write(); commit; end $$
         """;
 
-    private static readonly Request[] s_canceled =
+    private static readonly Request[] s_cancelableRequests =
     [
         Request.Query("select * from gate"),
         Request.Query("select * from gate for update"),
         Request.Query("copy gate to stdout"),
         Batch("with one as (select * from gate) select count(*) from one"),
-        Request.Query($"begin; {Insert}"),
-        Request.Pipeline([Request.Query("begin"), Request.Query(Insert)]),
-        Batch("begin", Insert),
+        Request.Query($"begin; {InsertSql}"),
+        Request.Pipeline([Request.Query("begin"), Request.Query(InsertSql)]),
+        Batch("begin", InsertSql),
     ];
 
-    private static readonly Request[] s_committed =
+    private static readonly Request[] s_committingRequests =
     [
-        Request.Query(Insert),
-        Batch(Insert),
+        Request.Query(InsertSql),
+        Batch(InsertSql),
         Request.Query("select write() from gate"),
         Request.Query("select * from writing"),
-        Request.Query($"with added as ({Insert} returning id) select * from added"),
+        Request.Query($"with added as ({InsertSql} returning id) select * from added"),
         Request.Query("call save()"),
         Request.Query("insert into written values (1); select * from gate"),
-        Request.Query($"begin; {Insert}; commit"),
+        Request.Query($"begin; {InsertSql}; commit"),
         Batch("insert into written values (1)", "select * from gate"),
-        Batch("begin", Insert, "commit"),
+        Batch("begin", InsertSql, "commit"),
         Request.Pipeline([Batch("begin"), Batch("select write()"), Batch("table gate"), Batch("end")]),
     ];
 
@@ -53,12 +53,12 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
         );
-        await using var next = await pooler.ConnectAsync(database);
+        await using var nextClient = await pooler.ConnectAsync(database);
 
-        foreach (var request in s_canceled)
+        foreach (var request in s_cancelableRequests)
             Assert.Equal((request.Description, "0"), (request.Description, await CountBlockedAsync(request)));
 
-        foreach (var request in s_committed)
+        foreach (var request in s_committingRequests)
         {
             Assert.Equal((request.Description, "1"), (request.Description, await CountBlockedAsync(request)));
             Assert.Equal(
@@ -73,7 +73,7 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
         // Abandons the request behind a lock, and counts the statements that are left once the next client is served.
         async Task<string?> CountBlockedAsync(Request request)
         {
-            await next.ExecuteAsync("select 1");
+            await nextClient.ExecuteAsync("select 1");
             await locker.ExecuteAsync("begin; lock gate");
             using (var departing = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
             {
@@ -81,7 +81,7 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
                 await direct.WaitUntilWaitingForLockAsync(database);
             }
 
-            await next.ExecuteAsync("select 1");
+            await nextClient.ExecuteAsync("select 1");
             var blocked = await direct.ScalarAsync(
                 "select count(*) from pg_locks where relation = 'gate'::regclass "
                     + "and not granted and database = (select oid from pg_database where datname = current_database())"

@@ -20,10 +20,10 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         await using var pooler = await StartAsync(mode);
         await using var requester = await pooler.ConnectAsync("postgres");
         await using var bystander = await pooler.ConnectAsync("postgres");
-        foreach (var begins in (bool[])[false, true])
+        foreach (var isInTransaction in (bool[])[false, true])
         {
             await using var client = await pooler.ConnectAsync("postgres");
-            if (begins)
+            if (isInTransaction)
                 await client.ScalarAsync("begin");
 
             Assert.Equal(true, await QueryAsync(requester, sql, client.ProcessID));
@@ -44,19 +44,19 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         await using var requester = await pooler.ConnectAsync(database);
         await using var client = await pooler.ConnectAsync(database);
         Assert.Equal(true, await QueryAsync(requester, "select pg_cancel_backend({0})", client.ProcessID));
-        var sleeping = client.ScalarAsync("select pg_sleep(60)");
+        var sleepTask = client.ScalarAsync("select pg_sleep(60)");
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
         await direct.WaitUntilSleepingAsync(database);
 
         Assert.Equal(true, await QueryAsync(requester, "select pg_cancel_backend($1)", client.ProcessID));
 
-        var error = await Assert.ThrowsAsync<PostgresException>(() => sleeping);
+        var error = await Assert.ThrowsAsync<PostgresException>(() => sleepTask);
         Assert.Equal(PostgresErrorCodes.QueryCanceled, error.SqlState);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
     }
 
     [Fact]
-    public async Task A_client_of_replication_finds_itself_in_the_databases_views()
+    public async Task A_replication_client_s_process_id_appears_in_pg_stat_activity()
     {
         await using var pooler = await StartAsync("transaction");
         await using LogicalReplicationConnection client = new(
@@ -116,12 +116,12 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         Assert.Equal("1073741824", await requester.ScalarAsync("select 1073741824 /* pg_terminate_backend */"));
         Assert.Equal(false, await QueryAsync(requester, "select pg_terminate_backend({0})", int.MaxValue));
         await client.ScalarAsync("begin");
-        var server = int.Parse((await client.ScalarAsync("select pg_backend_pid()"))!, null);
-        Assert.Equal(true, await QueryAsync(requester, "select pg_terminate_backend({0})", server));
+        var serverPid = int.Parse((await client.ScalarAsync("select pg_backend_pid()"))!, null);
+        Assert.Equal(true, await QueryAsync(requester, "select pg_terminate_backend({0})", serverPid));
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => client.ScalarAsync("select 1"));
     }
 
-    /// <summary>The client that asks has the only server of the pool: none can stand for the other.</summary>
+    /// <summary>The requester has the pool's only server, so no server can stand in for the target client.</summary>
     [Fact]
     public async Task Without_a_free_server_no_client_is_terminated()
     {
@@ -135,7 +135,7 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         Assert.Equal("1", await client.ScalarAsync("select 1"));
     }
 
-    /// <summary>PostgreSQL's advice to who listens to itself: compare the ids.</summary>
+    /// <summary>PostgreSQL's manual tells clients to recognize their own notifications by the process ID.</summary>
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
@@ -164,11 +164,14 @@ public sealed class BackendPidTests(PostgresFixture postgres)
     private Task<PoolerProcess> StartAsync(string mode) =>
         DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode), ("default_pool_size", 5)));
 
-    private static async Task<object?> QueryAsync(NpgsqlConnection connection, string sql, int id)
+    private static async Task<object?> QueryAsync(NpgsqlConnection connection, string sql, int processId)
     {
-        await using NpgsqlCommand command = new(sql.Replace("{0}", $"{id}", StringComparison.Ordinal), connection);
+        await using NpgsqlCommand command = new(
+            sql.Replace("{0}", $"{processId}", StringComparison.Ordinal),
+            connection
+        );
         if (sql.Contains("$1", StringComparison.Ordinal))
-            command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = id });
+            command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = processId });
         return await command.ExecuteScalarAsync(TestContext.Current.CancellationToken);
     }
 }

@@ -8,9 +8,9 @@ namespace Dcp.SystemTests.Pooler;
 /// </summary>
 public sealed class CancelStressTests(PostgresFixture postgres)
 {
-    private const int Clients = 16;
-    private const int Queries = 40;
-    private const string Cancelled = "57014";
+    private const int ClientCount = 16;
+    private const int QueriesPerClient = 40;
+    private const string QueryCanceledState = "57014";
 
     [Theory]
     [InlineData("transaction")]
@@ -19,20 +19,22 @@ public sealed class CancelStressTests(PostgresFixture postgres)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pool_mode", mode), ("reactors", 2));
         await using var pooler = await DcpProcess.StartAsync(config);
-        var cancelled = await Task.WhenAll(Enumerable.Range(0, Clients).Select(number => RunAsync(pooler, number)));
+        var cancelled = await Task.WhenAll(
+            Enumerable.Range(0, ClientCount).Select(number => RunClientAsync(pooler, number))
+        );
 
         Assert.True(cancelled.Sum() > 0, "no cancel ever came in time");
         Assert.Equal("1", await (await pooler.ConnectAsync()).ScalarAsync("select 1"));
     }
 
-    /// <summary>Odd clients cancel, even ones never do. How often it was cancelled.</summary>
-    private static async Task<int> RunAsync(PoolerProcess pooler, int number)
+    /// <summary>Odd clients cancel, even ones never do. Returns the number of canceled queries.</summary>
+    private static async Task<int> RunClientAsync(PoolerProcess pooler, int number)
     {
         await using var connection = await pooler.ConnectAsync();
         Random random = new(number);
         int cancelsSent = 0,
             cancelled = 0;
-        for (var i = 0; i < Queries; i++)
+        for (var i = 0; i < QueriesPerClient; i++)
         {
             var token = $"{number}/{i}";
             await using NpgsqlCommand command = new(
@@ -57,7 +59,7 @@ public sealed class CancelStressTests(PostgresFixture postgres)
             }
             catch (OperationCanceledException exception)
             {
-                Assert.Equal(Cancelled, Assert.IsType<PostgresException>(exception.InnerException).SqlState);
+                Assert.Equal(QueryCanceledState, Assert.IsType<PostgresException>(exception.InnerException).SqlState);
                 cancelled++;
             }
 

@@ -33,13 +33,13 @@ public sealed class DropDatabaseTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode)));
-        var admin = pooler.Conninfo(database, Users.Admin);
-        var visits = Enumerable.Range(0, 3).Select(_ => Tool.PsqlAsync(admin, "select pg_sleep(0.5)"));
+        var adminConninfo = pooler.Conninfo(database, Users.Admin);
+        var visits = Enumerable.Range(0, 3).Select(_ => Tool.PsqlAsync(adminConninfo, "select pg_sleep(0.5)"));
         foreach (var visit in await Task.WhenAll(visits))
             visit.EnsureSuccess();
 
-        (await Tool.PsqlAsync(admin, $"CREATE DATABASE {database}_copy TEMPLATE {database}")).EnsureSuccess();
-        (await Tool.PsqlAsync(admin, $"DROP DATABASE {database}_copy")).EnsureSuccess();
+        (await Tool.PsqlAsync(adminConninfo, $"CREATE DATABASE {database}_copy TEMPLATE {database}")).EnsureSuccess();
+        (await Tool.PsqlAsync(adminConninfo, $"DROP DATABASE {database}_copy")).EnsureSuccess();
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class DropDatabaseTests(PostgresFixture postgres)
         Assert.Equal("2", await client.ScalarAsync("select 2"));
     }
 
-    /// <summary>Leaves a free server there.</summary>
+    /// <summary>Runs a query, so that dcp keeps an idle server in the database.</summary>
     private static async Task LeaveIdleServerAsync(PoolerProcess pooler, string database) =>
         Assert.Equal("1\n", (await Tool.PsqlAsync(pooler.Conninfo(database), "select 1")).EnsureSuccess().Output);
 

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>Server connections whose password comes from a command or a file, with real programs.</summary>
 public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Next = "the next password";
+    private const string NextPassword = "the next password";
 
     private readonly SharedTempDirectory _files = new();
 
@@ -16,8 +16,10 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
     public async Task A_command_runs_once_for_many_logins_and_again_when_its_password_is_rejected()
     {
         var (database, role) = await CreateRoleAsync();
-        Write("password", Users.Password);
-        Script($"echo $1 >>{_files["runs"]}; ls -l /proc/$$/fd >>{_files["descriptors"]}; cat {_files["password"]}");
+        WriteFile("password", Users.Password);
+        WriteScript(
+            $"echo $1 >>{_files["runs"]}; ls -l /proc/$$/fd >>{_files["descriptors"]}; cat {_files["password"]}"
+        );
         await using var pooler = await StartAsync(database, role, $"password_command='{_files["script"]} %h:%p/%d/%u'");
         var clients = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => pooler.ConnectAsync(database)));
         var users = await Task.WhenAll(
@@ -25,16 +27,16 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
         );
 
         Assert.All(users, user => Assert.Equal(role, user));
-        var run = $"127.0.0.1:{postgres.Port}/{database}/{role}";
-        Assert.Equal([run], Lines("runs"));
+        var expectedArguments = $"127.0.0.1:{postgres.Port}/{database}/{role}";
+        Assert.Equal([expectedArguments], ReadLines("runs"));
         // The program inherits no connection of dcp.
-        Assert.DoesNotContain(Lines("descriptors"), file => file.Contains("socket:", StringComparison.Ordinal));
+        Assert.DoesNotContain(ReadLines("descriptors"), file => file.Contains("socket:", StringComparison.Ordinal));
 
-        await SetPasswordAsync(role, Next);
-        Write("password", Next);
+        await SetPasswordAsync(role, NextPassword);
+        WriteFile("password", NextPassword);
         (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
         Assert.Equal(role, await clients[0].ScalarAsync("select current_user"));
-        Assert.Equal([run, run], Lines("runs"));
+        Assert.Equal([expectedArguments, expectedArguments], ReadLines("runs"));
         foreach (var client in clients)
             await client.DisposeAsync();
     }
@@ -43,13 +45,13 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
     public async Task A_file_is_read_for_each_connection()
     {
         var (database, role) = await CreateRoleAsync();
-        Write(role, Users.Password);
+        WriteFile(role, Users.Password);
         await using var pooler = await StartAsync(database, role, $"password_file={_files["%u"]}");
         await using var client = await pooler.ConnectAsync(database);
         Assert.Equal(role, await client.ScalarAsync("select current_user"));
 
-        await SetPasswordAsync(role, Next);
-        Write(role, Next);
+        await SetPasswordAsync(role, NextPassword);
+        WriteFile(role, NextPassword);
         (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
         Assert.Equal(role, await client.ScalarAsync("select current_user"));
     }
@@ -58,7 +60,7 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
     public async Task A_failure_is_explained_to_the_client_the_log_and_the_console_without_the_password()
     {
         var (database, role) = await CreateRoleAsync();
-        Script($"echo '{Users.Password}'; echo 'no network for {Users.Password}' >&2; exit 3");
+        WriteScript($"echo '{Users.Password}'; echo 'no network for {Users.Password}' >&2; exit 3");
         await using var pooler = await StartAsync(database, role, $"password_command={_files["script"]}");
 
         var error = await Assert.ThrowsAsync<PostgresException>(async () =>
@@ -92,7 +94,7 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
                     language sql security definer as 'select rolname, rolpassword from pg_authid where rolname = $1';
                 """
             );
-        Write("password", Users.Password);
+        WriteFile("password", Users.Password);
         var config = PoolerConfig.For(
             postgres.Server,
             ("auth_type", "scram-sha-256"),
@@ -107,10 +109,10 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
         Assert.Equal(Users.Scram, await client.ScalarAsync("select current_user"));
     }
 
-    private Task<PoolerProcess> StartAsync(string database, string role, string password)
+    private Task<PoolerProcess> StartAsync(string database, string role, string passwordOption)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 5), ("server_login_retry", 1));
-        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} user={role} {password}";
+        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} user={role} {passwordOption}";
         return DcpProcess.StartAsync(config);
     }
 
@@ -129,13 +131,13 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
         await admin.ExecuteAsync($"alter role {role} password '{password}'");
     }
 
-    private void Write(string name, string text) => File.WriteAllText(_files[name], $"{text}\n");
+    private void WriteFile(string name, string text) => File.WriteAllText(_files[name], $"{text}\n");
 
-    private void Script(string text)
+    private void WriteScript(string text)
     {
-        Write("script", $"#!/bin/sh\n{text}");
+        WriteFile("script", $"#!/bin/sh\n{text}");
         File.SetUnixFileMode(_files["script"], (UnixFileMode)0b111_101_101);
     }
 
-    private string[] Lines(string name) => File.ReadAllLines(_files[name]);
+    private string[] ReadLines(string name) => File.ReadAllLines(_files[name]);
 }

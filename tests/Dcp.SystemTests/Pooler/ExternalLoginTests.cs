@@ -9,7 +9,7 @@ using Dcp.Wire;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>Passwords that a directory server or the system's modules judge, through the whole pooler.</summary>
+/// <summary>LDAP and PAM logins through a running pooler.</summary>
 public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
 {
     private const string AuthFailed = "password authentication failed";
@@ -21,13 +21,13 @@ public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
     [Theory]
     [InlineData("ldapprefix=\"uid=\" ldapsuffix=\",dc=x\"")]
     [InlineData("ldapbasedn=\"dc=x\"")]
-    public async Task LDAP_decides_the_login(string mode)
+    public async Task LDAP_decides_the_login(string ldapOptions)
     {
-        await using FakeLdapServer directory = new();
+        await using FakeLdapServer ldapServer = new();
         await using var pooler = await DcpProcess.StartAsync(
             CreateConfig(
                 ("auth_type", "ldap"),
-                ("auth_ldap_options", $"ldapserver=127.0.0.1 ldapport={directory.Port} {mode}")
+                ("auth_ldap_options", $"ldapserver=127.0.0.1 ldapport={ldapServer.Port} {ldapOptions}")
             )
         );
 

@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Pooler;
 public sealed class FileLimitTests(PostgresFixture postgres)
 {
     /// <param name="openFiles">
-    /// With 200 clients are accepted one by one from the start; with 300 that begins when many are there.
+    /// With a limit of 200, clients are accepted one at a time from the start; with 300, only once many are connected.
     /// </param>
     [Theory]
     [InlineData(200)]
@@ -20,37 +20,37 @@ public sealed class FileLimitTests(PostgresFixture postgres)
             openFiles: openFiles
         );
         await using var early = await pooler.ConnectAsync(database);
-        List<TcpClient> crowd = [];
+        List<TcpClient> extraClients = [];
         try
         {
             // Fewer than the limit and the backlog allow, or the last ones would not even be connected.
             for (var i = 0; i < openFiles - 30; i++)
             {
                 TcpClient client = new();
-                crowd.Add(client);
+                extraClients.Add(client);
                 await client.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
             }
 
             await pooler.WaitForLogAsync($"has stopped: close to the limit of {openFiles} open files");
 
-            // Descriptors are kept for the servers that those within need.
+            // Descriptors are kept for the servers that connected clients need.
             await early.ExecuteAsync("begin");
             Assert.Equal("1", await early.ScalarAsync("select 1"));
 
             // The console on the Unix socket reports the problem; other clients get an error.
-            var socket = $"host={pooler.Directory} port={pooler.Port} user={Users.Admin} dbname=";
+            var conninfoPrefix = $"host={pooler.Directory} port={pooler.Port} user={Users.Admin} dbname=";
             var problem = $"|close to the limit of {openFiles} open files";
             var problems = "";
             for (var i = 0; i < 100 && !problems.Contains(problem, StringComparison.Ordinal); i++)
-                problems = (await Tool.PsqlAsync($"{socket}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output;
+                problems = (await Tool.PsqlAsync($"{conninfoPrefix}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output;
             Assert.Contains(problem, problems, StringComparison.Ordinal);
 
-            var rejected = await Tool.PsqlAsync($"{socket}{database}", "select 1");
+            var rejected = await Tool.PsqlAsync($"{conninfoPrefix}{database}", "select 1");
             Assert.Contains("no more connections allowed (open files)", rejected.Error, StringComparison.Ordinal);
         }
         finally
         {
-            crowd.ForEach(client => client.Dispose());
+            extraClients.ForEach(client => client.Dispose());
         }
 
         await using var late = await pooler.ConnectAsync(database);

@@ -2,7 +2,10 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>A PostgreSQL that ends idle sessions (idle_session_timeout), and clients in the same rhythm.</summary>
+/// <summary>
+/// A PostgreSQL that ends idle sessions (idle_session_timeout), and clients whose pauses are about as long as that
+/// timeout.
+/// </summary>
 public sealed class IdleSessionTests
 {
     private const int Clients = 16;
@@ -23,14 +26,14 @@ public sealed class IdleSessionTests
 
         await pooler.WaitForLogAsync("idle-session timeout");
 
-        async Task QueryRepeatedlyAsync(int client)
+        async Task QueryRepeatedlyAsync(int clientNumber)
         {
             await using var connection = await pooler.ConnectAsync();
             for (var round = 0; round < Rounds; round++)
             {
                 Assert.Equal($"{round}", await connection.ScalarAsync($"select {round}"));
-                // Next to the server's own limit, where the two meet on their way.
-                await Delay.ElapseAsync(244 + ((client + round) % 10));
+                // Close to the server's timeout, so that a query races with the termination.
+                await Delay.ElapseAsync(244 + ((clientNumber + round) % 10));
             }
         }
     }

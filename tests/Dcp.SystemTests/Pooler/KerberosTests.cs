@@ -32,7 +32,7 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
             ("auth_type", "hba"),
             ("auth_hba_file", _files["hba"]),
             ("auth_ident_file", _files["ident"]),
-            ("krb_server_keyfile", realm.KeyFile)
+            ("krb_server_keyfile", realm.KeytabPath)
         );
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname=app user={Users.Trust}";
         await using var pooler = await DcpProcess.StartWithCommandAsync(config, command =>
@@ -63,7 +63,7 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Without_the_service_s_key_the_log_reports_what_to_look_at()
+    public async Task A_missing_service_key_is_logged_with_a_hint()
     {
         await using var realm = await KerberosRealm.StartAsync("erin");
         await File.WriteAllTextAsync(
@@ -88,7 +88,7 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
         await pooler.WaitForLogAsync("check that the service key is in the keytab (krb_server_keyfile)");
     }
 
-    /// <summary>"1", or what psql complains of.</summary>
+    /// <summary>Returns "1" on success, otherwise psql's error.</summary>
     private static async Task<string> QueryAsync(PoolerProcess pooler, KerberosRealm realm, string user)
     {
         var result = await Tool.RunAsync(

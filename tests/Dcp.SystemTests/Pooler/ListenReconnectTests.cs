@@ -17,7 +17,7 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2));
-        var host = config.Databases[database] = config.Databases["*"];
+        var entry = config.Databases[database] = config.Databases["*"];
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var direct = await postgres.ConnectAsync(database);
         await using var one = await pooler.ConnectAsync(database);
@@ -32,14 +32,14 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             await connection.ExecuteAsync("select 1");
         }
 
-        var listening = await GetListenerPidsAsync(direct, database);
-        var notifying = NotifyAsync(database);
+        var listenerPids = await GetListenerPidsAsync(direct, database);
+        var notifyTask = NotifyAsync(database);
 
         // The database's entry does not change, so the connection stays open.
         config.Settings["server_idle_timeout"] = "300";
         config.Settings["default_pool_size"] = "3";
         await pooler.ReloadAsync(config);
-        Assert.Equal(listening, await GetListenerPidsAsync(direct, database));
+        Assert.Equal(listenerPids, await GetListenerPidsAsync(direct, database));
 
         for (var round = 0; round < 10; round++)
         {
@@ -49,25 +49,25 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             }
             else
             {
-                config.Databases[database] = $"{host} connect_query='select {round}'";
+                config.Databases[database] = $"{entry} connect_query='select {round}'";
                 await pooler.ReloadAsync(config);
             }
 
-            // Both take what has come: what waits for one that does not is limited.
+            // Both clients read their pending notifications, because dcp limits a client's backlog.
             foreach (var connection in (NpgsqlConnection[])[one, two])
                 Assert.Equal("1", await connection.ScalarAsync("select 1"));
             (await pooler.ConsoleAsync("WAIT_CLOSE")).EnsureSuccess();
-            var now = await GetListenerPidsAsync(direct, database);
-            Assert.NotEqual(listening, now);
-            listening = now;
+            var currentPids = await GetListenerPidsAsync(direct, database);
+            Assert.NotEqual(listenerPids, currentPids);
+            listenerPids = currentPids;
         }
 
         await _stop.CancelAsync();
-        await notifying;
+        await notifyTask;
         await direct.ExecuteAsync("select pg_notify('a', 'last')");
-        await WaitUntilLastAsync(direct, reference);
-        await WaitUntilLastAsync(one, notifications);
-        await WaitUntilLastAsync(two, secondNotifications);
+        await WaitForLastNotificationAsync(direct, reference);
+        await WaitForLastNotificationAsync(one, notifications);
+        await WaitForLastNotificationAsync(two, secondNotifications);
         Assert.Equal(reference, notifications);
         Assert.Equal(reference, secondNotifications);
     }
@@ -77,13 +77,13 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
     {
         var (database, other) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2));
-        var host = config.Databases["*"];
-        config.Databases["named"] = $"{host} dbname={database}";
+        var entry = config.Databases["*"];
+        config.Databases["named"] = $"{entry} dbname={database}";
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var one = await pooler.ConnectAsync("named");
         await one.ExecuteAsync("listen a");
         await one.ExecuteAsync("select 1");
-        config.Databases["named"] = $"{host} dbname={other}";
+        config.Databases["named"] = $"{entry} dbname={other}";
         await pooler.ReloadAsync(config);
 
         Assert.Contains("57P01", await WaitForDisconnectAsync(one), StringComparison.Ordinal);
@@ -110,7 +110,7 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
         await reconnected.ExecuteAsync("listen a");
         await reconnected.ExecuteAsync("select 1");
         await direct.ExecuteAsync("select pg_notify('a', 'last')");
-        await WaitUntilLastAsync(reconnected, notifications);
+        await WaitForLastNotificationAsync(reconnected, notifications);
         Assert.Equal("last", Assert.Single(notifications));
     }
 
@@ -136,8 +136,8 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
         }
 
         await direct.ExecuteAsync("select pg_notify('a', 'grün'), pg_notify('a', 'last')");
-        await WaitUntilLastAsync(latin, notifications);
-        await WaitUntilLastAsync(other, otherNotifications);
+        await WaitForLastNotificationAsync(latin, notifications);
+        await WaitForLastNotificationAsync(other, otherNotifications);
 
         Assert.Equal(["grün", "last"], notifications);
         Assert.Equal(["grün", "last"], otherNotifications);
@@ -154,7 +154,7 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
         await latin.ExecuteAsync("listen \"grün\"");
         await direct.ExecuteAsync("select pg_notify('grün', 'last')");
         notifications.Clear();
-        await WaitUntilLastAsync(latin, notifications);
+        await WaitForLastNotificationAsync(latin, notifications);
         Assert.Contains("|", (await pooler.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
     }
 
@@ -185,7 +185,10 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
         return notifications;
     }
 
-    private static async Task WaitUntilLastAsync(NpgsqlConnection connection, ConcurrentQueue<string> notifications)
+    private static async Task WaitForLastNotificationAsync(
+        NpgsqlConnection connection,
+        ConcurrentQueue<string> notifications
+    )
     {
         var isLast = notifications.Contains("last");
         connection.Notification += (_, notification) => isLast |= notification.Payload == "last";

@@ -10,8 +10,8 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>LISTEN in transaction pooling: one connection listens for all clients of a database.</summary>
 public sealed class ListenTests(PostgresFixture postgres)
 {
-    private const int Listeners = 200;
-    private const int Notifiers = 4;
+    private const int ListenerCount = 200;
+    private const int NotifierCount = 4;
     private const int NotificationsPerNotifier = 50;
 
     [Fact]
@@ -22,8 +22,8 @@ public sealed class ListenTests(PostgresFixture postgres)
         await using var direct = await postgres.ConnectAsync(database);
         var reference = RecordNotifications(direct);
         await direct.ExecuteAsync("listen news");
-        List<(NpgsqlConnection Connection, ConcurrentQueue<string> Told)> listeners = [];
-        for (var i = 0; i < Listeners; i++)
+        List<(NpgsqlConnection Connection, ConcurrentQueue<string> Received)> listeners = [];
+        for (var i = 0; i < ListenerCount; i++)
         {
             var connection = await pooler.ConnectAsync(database);
             listeners.Add((connection, RecordNotifications(connection)));
@@ -31,7 +31,7 @@ public sealed class ListenTests(PostgresFixture postgres)
 
         await Task.WhenAll(listeners.Select(listener => listener.Connection.ExecuteAsync("listen news")));
 
-        // Each has its response before it is handed over; its next query waits for that.
+        // LISTEN returns before the handover to the shared connection. The next query waits for the handover.
         await Task.WhenAll(listeners.Select(listener => listener.Connection.ExecuteAsync("select 1")));
         Assert.Equal(
             "1",
@@ -49,7 +49,7 @@ public sealed class ListenTests(PostgresFixture postgres)
             clients
                 .Split('\n')
                 .Count(line => line.Contains($"|{database}|", StringComparison.Ordinal) && line.EndsWith('|'))
-            == Listeners
+            == ListenerCount
         );
         Assert.Contains(
             $"|{database}|none|listening|",
@@ -57,16 +57,20 @@ public sealed class ListenTests(PostgresFixture postgres)
             StringComparison.Ordinal
         );
 
-        await Task.WhenAll(Enumerable.Range(0, Notifiers).Select(NotifyAsync));
-        await WaitUntilAsync(direct, reference, Notifiers * NotificationsPerNotifier);
+        await Task.WhenAll(Enumerable.Range(0, NotifierCount).Select(NotifyAsync));
+        await WaitForNotificationsAsync(direct, reference, NotifierCount * NotificationsPerNotifier);
         await Task.WhenAll(
             listeners.Select(listener =>
-                WaitUntilAsync(listener.Connection, listener.Told, Notifiers * NotificationsPerNotifier)
+                WaitForNotificationsAsync(
+                    listener.Connection,
+                    listener.Received,
+                    NotifierCount * NotificationsPerNotifier
+                )
             )
         );
 
-        Assert.Equal(Notifiers * NotificationsPerNotifier, reference.Distinct().Count());
-        Assert.All(listeners, listener => Assert.Equal(reference, listener.Told));
+        Assert.Equal(NotifierCount * NotificationsPerNotifier, reference.Distinct().Count());
+        Assert.All(listeners, listener => Assert.Equal(reference, listener.Received));
         foreach (var (connection, _) in listeners)
             await connection.DisposeAsync();
 
@@ -84,7 +88,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         using CancellationTokenSource stop = new();
-        var notifying = NotifyAsync();
+        var notifyTask = NotifyAsync();
         for (var round = 0; round < 20; round++)
         {
             await using var connection = await pooler.ConnectAsync(database);
@@ -98,8 +102,8 @@ public sealed class ListenTests(PostgresFixture postgres)
                 !notifications.Any(text => int.Parse(text, CultureInfo.InvariantCulture) % 2 == 0)
                 && Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(1)
             )
-                await WaitUntilAsync(connection, notifications, notifications.Count + 50);
-            await WaitUntilAsync(connection, notifications, notifications.Count + 40);
+                await WaitForNotificationsAsync(connection, notifications, notifications.Count + 50);
+            await WaitForNotificationsAsync(connection, notifications, notifications.Count + 40);
             List<int> received = [.. notifications.Select(text => int.Parse(text, CultureInfo.InvariantCulture))];
             await connection.ExecuteAsync("unlisten b");
             // a and b take turns: from the second LISTEN on nothing is missing.
@@ -112,7 +116,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         }
 
         await stop.CancelAsync();
-        await notifying;
+        await notifyTask;
 
         async Task NotifyAsync()
         {
@@ -131,16 +135,16 @@ public sealed class ListenTests(PostgresFixture postgres)
         await using var two = await pooler.ConnectAsync(database);
 
         await one.ExecuteAsync("listen a; listen \"B \"\"q\"");
-        Assert.Equal("", await two.ScalarAsync(Channels));
-        Assert.Equal("B \"q,a", await one.ScalarAsync(Channels));
+        Assert.Equal("", await two.ScalarAsync(ChannelsSql));
+        Assert.Equal("B \"q,a", await one.ScalarAsync(ChannelsSql));
         await one.ExecuteAsync("begin; unlisten a; listen c; rollback");
-        Assert.Equal("", await two.ScalarAsync(Channels));
-        Assert.Equal("B \"q,a", await one.ScalarAsync(Channels));
+        Assert.Equal("", await two.ScalarAsync(ChannelsSql));
+        Assert.Equal("B \"q,a", await one.ScalarAsync(ChannelsSql));
         await one.ExecuteAsync("begin; listen c; savepoint s; unlisten *; rollback to s; commit");
-        Assert.Equal("", await two.ScalarAsync(Channels));
-        Assert.Equal("B \"q,a,c", await one.ScalarAsync(Channels));
+        Assert.Equal("", await two.ScalarAsync(ChannelsSql));
+        Assert.Equal("B \"q,a,c", await one.ScalarAsync(ChannelsSql));
         await one.ExecuteAsync("discard all");
-        Assert.Equal("", await one.ScalarAsync(Channels));
+        Assert.Equal("", await one.ScalarAsync(ChannelsSql));
     }
 
     [Fact]
@@ -150,7 +154,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 2)));
         await using var one = await pooler.ConnectAsync();
         await one.ExecuteAsync("listen a");
-        // It has its response before it is handed over; its next query waits for that.
+        // LISTEN returns before the handover to the shared connection. The next query waits for the handover.
         await one.ExecuteAsync("select 1");
 
         await server.StopAsync();
@@ -180,8 +184,8 @@ public sealed class ListenTests(PostgresFixture postgres)
         );
         var pooled = await PsqlAsync();
 
-        // dcp waits for the listening connection for a second at the most: a machine that stands still for that long is
-        // asked again.
+        // dcp waits for the listening connection for a second at the most: the script is repeated if the machine stalls
+        // for longer.
         for (var i = 0; i < 5 && WithoutPids(direct.Output) != WithoutPids(pooled.Output); i++)
             pooled = await PsqlAsync();
 
@@ -207,7 +211,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         Assert.Equal("done", result.Output.Trim());
     }
 
-    private const string Channels =
+    private const string ChannelsSql =
         "select coalesce(string_agg(c, ',' order by c collate \"C\"), '') from pg_listening_channels() c";
 
     private const string Program = """
@@ -244,7 +248,7 @@ public sealed class ListenTests(PostgresFixture postgres)
     /// Waits until the client has this many notifications; each wait ends with a notification, or after a second
     /// without one.
     /// </summary>
-    private static async Task WaitUntilAsync(
+    private static async Task WaitForNotificationsAsync(
         NpgsqlConnection connection,
         ConcurrentQueue<string> notifications,
         int count

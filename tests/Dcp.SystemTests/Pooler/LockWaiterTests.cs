@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Pooler;
 public sealed class LockWaiterTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task A_client_that_gets_no_server_learns_that_waiters_for_a_lock_have_them()
+    public async Task A_queue_timeout_error_counts_the_servers_held_by_lock_waiters()
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pinned_overflow", 0));
@@ -15,7 +15,7 @@ public sealed class LockWaiterTests(PostgresFixture postgres)
         await using var one = await pooler.ConnectAsync(database);
         await using var two = await pooler.ConnectAsync(database);
         await holder.ExecuteAsync("select pg_advisory_lock(42)");
-        // The holder looks like a waiter until dcp has asked its server, which is done before its next request.
+        // The holder looks like a waiter until dcp has probed its server, which is done before its next request.
         await holder.ExecuteAsync("select 1");
         Task[] waits =
         [

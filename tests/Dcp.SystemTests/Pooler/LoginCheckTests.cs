@@ -9,8 +9,8 @@ public sealed class LoginCheckTests(PostgresFixture postgres)
     [InlineData("")]
     [InlineData($"user={Users.Scram}")]
     [InlineData($"auth_user={Users.Admin}")]
-    public async Task A_working_entry_passes(string keys) =>
-        (await CheckRun.RunAsync(ConfigWith(keys))).EnsureSuccess();
+    public async Task A_working_entry_passes(string entryOptions) =>
+        (await CheckRun.RunAsync(ConfigWith(entryOptions))).EnsureSuccess();
 
     [Theory]
     [InlineData($"user={Users.Scram} password=wrong", "password authentication failed")]
@@ -18,8 +18,8 @@ public sealed class LoginCheckTests(PostgresFixture postgres)
     [InlineData("auth_user=dcp_auth", "auth_user \"dcp_auth\" cannot log in: no password for dcp_auth")]
     [InlineData($"auth_user={Users.Scram}", "auth_query fails: permission denied")]
     [InlineData($"auth_user={Users.Admin} auth_query='select $1::text'", "auth_query fails: expected 2 columns, not 1")]
-    public Task An_entry_that_no_client_could_use_fails(string keys, string error) =>
-        AssertFailsAsync(ConfigWith(keys), error);
+    public Task An_entry_that_no_client_could_use_fails(string entryOptions, string error) =>
+        AssertFailsAsync(ConfigWith(entryOptions), error);
 
     [Fact]
     public Task A_wrong_password_in_auth_file_fails()
@@ -45,11 +45,11 @@ public sealed class LoginCheckTests(PostgresFixture postgres)
         Assert.Contains(error, line, StringComparison.Ordinal);
     }
 
-    private PoolerConfig ConfigWith(string keys)
+    private PoolerConfig ConfigWith(string entryOptions)
     {
         var config = PoolerConfig.For(postgres.Server);
         config.Databases.Clear();
-        config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} {keys}";
+        config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} {entryOptions}";
         return config;
     }
 }

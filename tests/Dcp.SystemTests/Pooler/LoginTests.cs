@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>Every way to prove who one is, with real clients and a real PostgreSQL.</summary>
+/// <summary>Authentication methods, with real clients and a real PostgreSQL.</summary>
 public sealed class LoginTests(PostgresFixture postgres) : IDisposable
 {
     private readonly CertificateFiles _files = new();
@@ -63,15 +63,15 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
             ("auth_ident_file", map)
         );
         await using var pooler = await DcpProcess.StartAsync(config);
-        var socket = $"host={pooler.Directory} port={pooler.Port} dbname={database}";
+        var socketConninfo = $"host={pooler.Directory} port={pooler.Port} dbname={database}";
 
         Assert.Equal(
             "1",
-            (await Tool.PsqlAsync($"{socket} user={Users.Trust}", "select 1")).EnsureSuccess().Output.Trim()
+            (await Tool.PsqlAsync($"{socketConninfo} user={Users.Trust}", "select 1")).EnsureSuccess().Output.Trim()
         );
         Assert.Contains(
             "unix socket login rejected",
-            (await Tool.PsqlAsync($"{socket} user={Users.Scram}", "select 1")).Error,
+            (await Tool.PsqlAsync($"{socketConninfo} user={Users.Scram}", "select 1")).Error,
             StringComparison.Ordinal
         );
     }
@@ -81,7 +81,7 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(CreateTlsConfig("verify-full", ("auth_type", "cert")));
-        var (certificate, key) = _files.Issue(Users.Trust, secretKey: true);
+        var (certificate, key) = _files.Issue(Users.Trust, ownerOnlyKey: true);
         var certificateOptions = $"sslcert={certificate} sslkey={key}";
 
         Assert.Equal(
@@ -108,25 +108,25 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
         await using var pooler = await DcpProcess.StartAsync(
             CreateTlsConfig("require", ("auth_type", "scram-sha-256"))
         );
-        var bound = GetTlsConninfo(pooler, database, Users.Scram, "channel_binding=require");
+        var boundConninfo = GetTlsConninfo(pooler, database, Users.Scram, "channel_binding=require");
 
         Assert.Equal(
             "1",
-            (await Tool.PsqlAsync(bound, "select 1", password: Users.Password)).EnsureSuccess().Output.Trim()
+            (await Tool.PsqlAsync(boundConninfo, "select 1", password: Users.Password)).EnsureSuccess().Output.Trim()
         );
-        Assert.NotEqual(0, (await Tool.PsqlAsync(bound, "select 1", password: "no")).ExitCode);
+        Assert.NotEqual(0, (await Tool.PsqlAsync(boundConninfo, "select 1", password: "no")).ExitCode);
     }
 
     [Fact]
-    public async Task New_certificates_are_for_new_connections_and_break_no_old_one()
+    public async Task Reloaded_certificates_apply_only_to_new_connections()
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateTlsConfig("require");
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using NpgsqlConnection before = new(
+        await using NpgsqlConnection earlyClient = new(
             $"{Connections.GetConnectionString(pooler.Port, database, Users.Trust)};SSL Mode=Require"
         );
-        await before.OpenAsync(TestContext.Current.CancellationToken);
+        await earlyClient.OpenAsync(TestContext.Current.CancellationToken);
         var (certificate, key) = _files.Issue("elsewhere");
         config.Settings["client_tls_cert_file"] = certificate;
         config.Settings["client_tls_key_file"] = key;
@@ -138,7 +138,7 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
             0,
             (await Tool.PsqlAsync(GetTlsConninfo(pooler, database, Users.Trust, ""), "select 1")).ExitCode
         );
-        Assert.Equal("1", await before.ScalarAsync("select 1"));
+        Assert.Equal("1", await earlyClient.ScalarAsync("select 1"));
     }
 
     [Fact]
@@ -163,12 +163,12 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
                 ("client_tls_sslmode", mode),
                 ("client_tls_cert_file", certificate),
                 ("client_tls_key_file", key),
-                ("client_tls_ca_file", _files.Authority),
+                ("client_tls_ca_file", _files.AuthorityPath),
                 .. extra,
             ]
         );
     }
 
     private string GetTlsConninfo(PoolerProcess pooler, string database, string user, string extra) =>
-        $"host=localhost port={pooler.Port} dbname={database} user={user} sslmode=verify-full sslrootcert={_files.Authority} {extra}";
+        $"host=localhost port={pooler.Port} dbname={database} user={user} sslmode=verify-full sslrootcert={_files.AuthorityPath} {extra}";
 }

@@ -9,8 +9,8 @@ namespace Dcp.SystemTests.Pooler;
 /// </summary>
 public sealed class PinnedOverflowTests
 {
-    private const string Lock = "select pg_advisory_lock(pg_backend_pid())";
-    private const string HalfUsed = "half of the database's connections are in use";
+    private const string LockSql = "select pg_advisory_lock(pg_backend_pid())";
+    private const string HalfUsedMessage = "half of the database's connections are in use";
 
     [Fact]
     public async Task Other_clients_share_one_additional_connection_until_the_pin_ends()
@@ -20,11 +20,15 @@ public sealed class PinnedOverflowTests
         await using var pinned = await pooler.ConnectAsync();
         await using var one = await pooler.ConnectAsync();
         await using var two = await pooler.ConnectAsync();
-        await pinned.ExecuteAsync(Lock);
+        await pinned.ExecuteAsync(LockSql);
 
-        var backends = await Task.WhenAll(GetBackendPidAsync(one), GetBackendPidAsync(two), GetBackendPidAsync(pinned));
-        Assert.Equal(backends[0], backends[1]);
-        Assert.NotEqual(backends[0], backends[2]);
+        var backendPids = await Task.WhenAll(
+            GetBackendPidAsync(one),
+            GetBackendPidAsync(two),
+            GetBackendPidAsync(pinned)
+        );
+        Assert.Equal(backendPids[0], backendPids[1]);
+        Assert.NotEqual(backendPids[0], backendPids[2]);
 
         await pinned.ExecuteAsync("discard all");
         await pooler.WaitForLogAsync("too many servers in the pool");
@@ -32,11 +36,16 @@ public sealed class PinnedOverflowTests
     }
 
     [Theory]
-    [InlineData(5, null, 0, HalfUsed)]
-    [InlineData(200, "database app", 0, HalfUsed)]
-    [InlineData(200, $"role {Users.Trust}", 0, HalfUsed)]
+    [InlineData(5, null, 0, HalfUsedMessage)]
+    [InlineData(200, "database app", 0, HalfUsedMessage)]
+    [InlineData(200, $"role {Users.Trust}", 0, HalfUsedMessage)]
     [InlineData(200, null, 2, "max_db_connections has been reached")]
-    public async Task The_pool_stops_growing_at_a_limit(int hostLimit, string? limited, int poolerLimit, string reason)
+    public async Task The_pool_stops_growing_at_a_limit(
+        int hostLimit,
+        string? limitedObject,
+        int poolerLimit,
+        string reason
+    )
     {
         await using var postgres = await PostgresServer.StartAsync(
             new PostgresOptions
@@ -45,24 +54,24 @@ public sealed class PinnedOverflowTests
                 Settings = new Dictionary<string, string> { ["superuser_reserved_connections"] = "0" },
             }
         );
-        if (limited is not null)
+        if (limitedObject is not null)
         {
             await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
-            await admin.ExecuteAsync($"alter {limited} connection limit 4");
+            await admin.ExecuteAsync($"alter {limitedObject} connection limit 4");
         }
 
         await using var pooler = await StartAsync(postgres, ("max_db_connections", poolerLimit));
         await using var first = await pooler.ConnectAsync();
         await using var second = await pooler.ConnectAsync();
         await using var third = await pooler.ConnectAsync();
-        await first.ExecuteAsync(Lock);
-        await second.ExecuteAsync(Lock);
-        var backend = await GetBackendPidAsync(second);
+        await first.ExecuteAsync(LockSql);
+        await second.ExecuteAsync(LockSql);
+        var backendPid = await GetBackendPidAsync(second);
 
         var waiting = GetBackendPidAsync(third);
         await pooler.WaitForLogAsync(reason);
         await second.ExecuteAsync("select pg_advisory_unlock_all()");
-        Assert.Equal(backend, await waiting);
+        Assert.Equal(backendPid, await waiting);
     }
 
     private static Task<string?> GetBackendPidAsync(NpgsqlConnection client) =>

@@ -30,7 +30,7 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
         await stop.CancelAsync();
         await load;
 
-        // It may still go from a probe back to where it was: seen as one where it is the same before and behind.
+        // The size may still change, so read the three views until SHOW POOL_SIZES is the same before and after them.
         var (sizes, pools, databases) = ("", "", "");
         for (var i = 0; i < 100 && (sizes.Length == 0 || sizes != await QueryAsync("SHOW POOL_SIZES")); i++)
             (sizes, pools, databases) = (
@@ -48,7 +48,7 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
 
         async Task LoadAsync()
         {
-            string[] load =
+            string[] arguments =
             [
                 "-n",
                 "-h",
@@ -66,7 +66,7 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
                 "app",
             ];
             while (!stop.IsCancellationRequested)
-                (await Tool.PgbenchAsync(load)).EnsureSuccess();
+                (await Tool.PgbenchAsync(arguments)).EnsureSuccess();
         }
     }
 
@@ -80,7 +80,7 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
             new FakeClusterOptions { Version = version, IsSecure = isSecure }
         );
         PoolerConfig config = new();
-        config.Databases["app"] = $"{cluster.Entry} dbname=postgres user={Users.Admin} pool_size=auto";
+        config.Databases["app"] = $"{cluster.EntryOptions} dbname=postgres user={Users.Admin} pool_size=auto";
         await using var pooler = await DcpProcess.StartAsync(config);
         cluster.Nodes[1].Metrics.RunnablePerCpu = 64;
         Assert.Equal("1", (await Tool.PsqlAsync(pooler.Conninfo("app", Users.Admin), "select 1")).Output.Trim());
@@ -91,9 +91,9 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
             pooler.Log
         );
         cluster.Nodes[1].Metrics.RunnablePerCpu = 1;
-        cluster.Nodes[2].Metrics.SlotsExhausted = TimeSpan.FromDays(1);
+        cluster.Nodes[2].Metrics.SlotsExhaustedTime = TimeSpan.FromDays(1);
 
-        // The nodes are only asked while the pool is in use.
+        // The nodes' metrics are only polled while the pool is in use.
         (await Tool.PsqlAsync(pooler.Conninfo("app", Users.Admin), "select 1")).EnsureSuccess();
         await pooler.WaitForConsoleAsync("SHOW POOL_SIZES", text =>
             text.Contains("slots exhausted", StringComparison.Ordinal)

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>The pooler as its users meet it: real clients in front, a real PostgreSQL behind.</summary>
+/// <summary>End-to-end tests of the pooler, with real clients and a real PostgreSQL.</summary>
 public sealed class PoolerTests(PostgresFixture postgres)
 {
     [Theory]
@@ -79,7 +79,7 @@ public sealed class PoolerTests(PostgresFixture postgres)
             password: Users.Password
         );
 
-        Assert.Equal(30 * 40, Tool.PgbenchTransactions(result.EnsureSuccess()));
+        Assert.Equal(30 * 40, Tool.ParsePgbenchTransactionCount(result.EnsureSuccess()));
         var servers = (await pooler.ConsoleAsync("SHOW SERVERS")).EnsureSuccess().Output;
         Assert.InRange(servers.Split('\n').Count(line => line.Contains(database, StringComparison.Ordinal)), 1, 3);
     }
@@ -122,8 +122,8 @@ public sealed class PoolerTests(PostgresFixture postgres)
     [Fact]
     public async Task A_stopped_database_is_an_error_and_a_restarted_one_is_used()
     {
-        await using var own = await PostgresServer.StartAsync();
-        var config = PoolerConfig.For(own, ("server_login_retry", 1), ("default_pool_size", 1));
+        await using var ownServer = await PostgresServer.StartAsync();
+        var config = PoolerConfig.For(ownServer, ("server_login_retry", 1), ("default_pool_size", 1));
         await using var pooler = await DcpProcess.StartAsync(config);
         await using (var before = await pooler.ConnectAsync())
         {
@@ -131,14 +131,14 @@ public sealed class PoolerTests(PostgresFixture postgres)
             config.Settings["query_wait_timeout"] = "2";
             await pooler.ReloadAsync(config);
             await pooler.WaitUntilIdleAsync();
-            await own.KillAsync();
+            await ownServer.KillAsync();
             var error = await Assert.ThrowsAsync<PostgresException>(() => before.ScalarAsync("select 1"));
             Assert.Contains("query_wait_timeout", error.MessageText, StringComparison.Ordinal);
         }
 
         config.Settings["query_wait_timeout"] = "60";
         await pooler.ReloadAsync(config);
-        await own.RestartAsync();
+        await ownServer.RestartAsync();
         await using var after = await pooler.ConnectAsync();
         Assert.Equal("1", await after.ScalarAsync("select 1"));
     }

@@ -5,21 +5,23 @@ using NpgsqlTypes;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>Drivers that prepare, through servers that are a quarter as many as they are.</summary>
+/// <summary>Drivers that prepare statements, with four clients per server.</summary>
 public sealed class PreparedStatementTests(PostgresFixture postgres)
 {
-    private const int Clients = 12;
-    private const int Servers = 3;
+    private const int ClientCount = 12;
+    private const int PoolSize = 3;
 
     [Fact]
     public async Task Npgsql_prepares_by_itself_and_explicitly()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", Servers), ("max_prepared_statements", 10))
+            PoolerConfig.For(postgres.Server, ("default_pool_size", PoolSize), ("max_prepared_statements", 10))
         );
 
-        await Task.WhenAll(Enumerable.Range(0, Clients).Select(seed => UseAsync(pooler.Port, database, seed)));
+        await Task.WhenAll(
+            Enumerable.Range(0, ClientCount).Select(seed => RunNpgsqlClientAsync(pooler.Port, database, seed))
+        );
 
         var statistics = (await pooler.ConsoleAsync("SHOW STATS_TOTALS")).EnsureSuccess().Output;
         Assert.Contains(database, statistics, StringComparison.Ordinal);
@@ -36,7 +38,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", Servers))
+            PoolerConfig.For(postgres.Server, ("default_pool_size", PoolSize))
         );
         (
             await Tool.PsqlAsync(
@@ -51,16 +53,16 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
             "\\set n random(1, 1000)\nbegin;\nselect a + :n from t;\nupdate t set a = a where a = :n;\nend;\n"
         );
 
-        // A thread for each client: pgbench waits for its PREPARE in a way that keeps the thread from everything else.
+        // A thread for each client: pgbench blocks the whole thread while it waits for a PREPARE.
         var result = await Tool.PgbenchAsync(
             [
                 "-n",
                 "-M",
                 mode,
                 "-c",
-                $"{Clients}",
+                $"{ClientCount}",
                 "-j",
-                $"{Clients}",
+                $"{ClientCount}",
                 "-t",
                 "50",
                 "-f",
@@ -76,7 +78,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
             password: Users.Password
         );
 
-        Assert.Equal(Clients * 50, Tool.PgbenchTransactions(result.EnsureSuccess()));
+        Assert.Equal(ClientCount * 50, Tool.ParsePgbenchTransactionCount(result.EnsureSuccess()));
     }
 
     [Fact]
@@ -86,12 +88,12 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         Assert.SkipUnless(importCheck.ExitCode == 0, "python3-psycopg is not installed");
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", Servers))
+            PoolerConfig.For(postgres.Server, ("default_pool_size", PoolSize))
         );
 
         var result = await Tool.RunAsync(
             "/usr/bin/python3",
-            ["-c", Psycopg, $"{pooler.Conninfo(database)} password='{Users.Password}'", $"{Clients}"]
+            ["-c", PsycopgScript, $"{pooler.Conninfo(database)} password='{Users.Password}'", $"{ClientCount}"]
         );
 
         Assert.Equal("done", result.EnsureSuccess().Output.Trim());
@@ -146,7 +148,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         Assert.Equal(PostgresErrorCodes.FeatureNotSupported, failure.SqlState);
     }
 
-    private const string Psycopg = """
+    private const string PsycopgScript = """
         import psycopg, random, sys, threading
         failures = []
         def use(seed):
@@ -178,7 +180,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         print(failures or "done")
         """;
 
-    private static async Task UseAsync(int port, string database, int seed)
+    private static async Task RunNpgsqlClientAsync(int port, string database, int seed)
     {
         Random random = new(seed);
         NpgsqlConnectionStringBuilder settings = new(Connections.GetConnectionString(port, database, Users.Trust))
@@ -197,12 +199,12 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         await prepared.PrepareAsync(TestContext.Current.CancellationToken);
         for (var i = 0; i < 100; i++)
         {
-            var text = random.Next(12);
-            await using NpgsqlCommand command = new($"select $1 + {text}", connection)
+            var addend = random.Next(12);
+            await using NpgsqlCommand command = new($"select $1 + {addend}", connection)
             {
                 Parameters = { new NpgsqlParameter<int> { TypedValue = i } },
             };
-            Assert.Equal(i + text, await command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            Assert.Equal(i + addend, await command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             ((NpgsqlParameter<int>)prepared.Parameters[0]).TypedValue = i;
             Assert.Equal(3 * i, await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             if (i % 20 != 7)

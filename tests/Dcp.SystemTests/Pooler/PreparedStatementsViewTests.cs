@@ -5,11 +5,11 @@ namespace Dcp.SystemTests.Pooler;
 
 /// <summary>
 /// In transaction pooling, pg_prepared_statements has the same content for a client as on its own connection: each
-/// answer is compared with that of PostgreSQL itself to the same steps.
+/// result is compared with that of PostgreSQL itself to the same steps.
 /// </summary>
 public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
 {
-    private const string View = "select name, statement, parameter_types from pg_prepared_statements order by name";
+    private const string ViewSql = "select name, statement, parameter_types from pg_prepared_statements order by name";
 
     [Fact]
     public async Task A_client_sees_its_own_statements_by_its_own_names()
@@ -20,24 +20,24 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
         await PrepareAsync(other, "select 'of another'");
         await using var shared = await pooler.ConnectAsync(database);
         await using var dedicated = await postgres.Server.ConnectAsync(database, Users.Trust);
-        Assert.Equal("", await ListAsync(shared));
+        Assert.Equal("", await ListStatementsAsync(shared));
 
         await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select 1"));
         await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select $1 + 1"));
         Assert.Contains(
             "{integer}",
-            await AssertSameResultAsync(dedicated, shared, ListAsync),
+            await AssertSameResultAsync(dedicated, shared, ListStatementsAsync),
             StringComparison.Ordinal
         );
-        Assert.Contains("of another", await ListAsync(other), StringComparison.Ordinal);
+        Assert.Contains("of another", await ListStatementsAsync(other), StringComparison.Ordinal);
         await AssertSameResultAsync(dedicated, shared, connection => connection.ScalarAsync("begin"));
         await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select 2"));
-        await AssertSameResultAsync(dedicated, shared, ListAsync);
+        await AssertSameResultAsync(dedicated, shared, ListStatementsAsync);
         await AssertSameResultAsync(dedicated, shared, connection => connection.ScalarAsync("rollback"));
-        await AssertSameResultAsync(dedicated, shared, ListAsync);
+        await AssertSameResultAsync(dedicated, shared, ListStatementsAsync);
         await AssertSameResultAsync(dedicated, shared, UnprepareAsync);
-        Assert.Equal("", await ListAsync(shared));
-        Assert.Contains("of another", await ListAsync(other), StringComparison.Ordinal);
+        Assert.Equal("", await ListStatementsAsync(shared));
+        Assert.Contains("of another", await ListStatementsAsync(other), StringComparison.Ordinal);
     }
 
     /// <summary>The query is a statement like others, and is in its own result, once.</summary>
@@ -63,7 +63,7 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
     }
 
     /// <summary>
-    /// One that cannot be prepared any more is missing; nothing else is, and no transaction fails with it.
+    /// Only the statement that can no longer be prepared is missing from the view, and no transaction fails.
     /// </summary>
     [Fact]
     public async Task A_table_that_is_removed_hides_no_other_statement()
@@ -76,9 +76,9 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
         await PrepareAsync(client, "select 1");
         await client.ScalarAsync("drop table t");
 
-        Assert.EndsWith("select 1|{}", await ListAsync(client), StringComparison.Ordinal);
+        Assert.EndsWith("select 1|{}", await ListStatementsAsync(client), StringComparison.Ordinal);
         await client.ScalarAsync("begin");
-        Assert.EndsWith("select 1|{}", await ListAsync(client), StringComparison.Ordinal);
+        Assert.EndsWith("select 1|{}", await ListStatementsAsync(client), StringComparison.Ordinal);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         await client.ScalarAsync("commit");
     }
@@ -108,11 +108,11 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
             Assert.Equal("select 1", reader.GetString(0));
         }
 
-        Assert.Contains("of another", await ListAsync(other), StringComparison.Ordinal);
+        Assert.Contains("of another", await ListStatementsAsync(other), StringComparison.Ordinal);
     }
 
-    private Task<PoolerProcess> StartAsync(int servers) =>
-        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("default_pool_size", servers)));
+    private Task<PoolerProcess> StartAsync(int poolSize) =>
+        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("default_pool_size", poolSize)));
 
     private static async Task<T> AssertSameResultAsync<T>(
         NpgsqlConnection dedicated,
@@ -140,10 +140,10 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
         return Task.FromResult(true);
     }
 
-    private static async Task<string> ListAsync(NpgsqlConnection connection)
+    private static async Task<string> ListStatementsAsync(NpgsqlConnection connection)
     {
         List<string> rows = [];
-        await using NpgsqlCommand command = new(View, connection) { AllResultTypesAreUnknown = true };
+        await using NpgsqlCommand command = new(ViewSql, connection) { AllResultTypesAreUnknown = true };
         await using var reader = await command.ExecuteReaderAsync(TestContext.Current.CancellationToken);
         while (await reader.ReadAsync(TestContext.Current.CancellationToken))
             rows.Add($"{reader.GetString(0)}|{reader.GetString(1)}|{reader.GetString(2)}");

@@ -5,22 +5,26 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>Reading the catalog of a real database that is rarely used.</summary>
 public sealed class QuietDatabaseTests(PostgresFixture postgres)
 {
-    private const string Leaking = "language sql as $$select length(set_config('app.tenant', 'acme', false))$$";
+    private const string LeakingBody = "language sql as $$select length(set_config('app.tenant', 'acme', false))$$";
 
     private const string Schema = $"""
         create function f() returns int language sql as 'select 1';
-        create function leak() returns int {Leaking};
+        create function leak() returns int {LeakingBody};
         create table t (a int default 1, b int);
         create view v as select 1 a;
         """;
 
-    /// <summary>The cases share one test, because each waits for the next reading.</summary>
+    /// <summary>The cases share one test, because each waits for the next catalog refresh.</summary>
     [Fact]
     public async Task The_checksum_notices_outside_changes_and_spares_an_unchanged_catalog()
     {
         await using var pooler = await DcpProcess.StartAsync(CreateConfig());
         await Task.WhenAll(
-            AssertChangeDetectedAsync(pooler, $"create or replace function f() returns int {Leaking}", "select f()"),
+            AssertChangeDetectedAsync(
+                pooler,
+                $"create or replace function f() returns int {LeakingBody}",
+                "select f()"
+            ),
             AssertChangeDetectedAsync(
                 pooler,
                 "alter table t alter a set default leak()",
@@ -57,11 +61,11 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         await using var other = await pooler.ConnectAsync(database, Users.Admin);
         await client.ExecuteAsync("select 1");
         await direct.ExecuteAsync(change);
-        const string tenant = "select current_setting('app.tenant', true)";
+        const string tenantSql = "select current_setting('app.tenant', true)";
         await Eventually.TrueAsync(async () =>
         {
             await client.ExecuteAsync(statement);
-            return await other.ScalarAsync(tenant) != "acme" && await client.ScalarAsync(tenant) == "acme";
+            return await other.ScalarAsync(tenantSql) != "acme" && await client.ScalarAsync(tenantSql) == "acme";
         });
     }
 

@@ -16,29 +16,29 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
     public async Task Rejected_clients_leave_no_data_behind(string authUser)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var web = Ports.Reserve();
+        var webPort = Ports.Reserve();
         var config = PoolerConfig.For(
             postgres.Server,
             ("auth_type", "scram-sha-256"),
             ("auth_user", authUser),
             ("max_client_conn", 2 * RejectedClients)
         );
-        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}\n";
+        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var client = await pooler.ConnectAsync(database, Users.Scram);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         // One failure of each kind, so that the counters for all reasons exist.
         for (var i = 0; i < 3; i++)
             await AttemptLoginAsync(i);
-        var before = await CountSeriesAsync();
+        var before = await ListNamesAndSeriesAsync();
 
         await Parallel.ForAsync(3, RejectedClients, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (i, _) =>
             await AttemptLoginAsync(i)
         );
 
-        // The last ones have their responses a moment before they are forgotten.
+        // The last clients get their errors shortly before dcp removes their pools.
         await pooler.WaitForConsoleAsync("SHOW POOLS", pools => !pools.Contains("nowhere", StringComparison.Ordinal));
-        Assert.Equal(before, await CountSeriesAsync());
+        Assert.Equal(before, await ListNamesAndSeriesAsync());
 
         async Task AttemptLoginAsync(int number)
         {
@@ -51,18 +51,18 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
             await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync(databaseName, userName, password));
         }
 
-        async Task<string> CountSeriesAsync()
+        async Task<string> ListNamesAndSeriesAsync()
         {
             List<string> names = [];
-            foreach (var show in (string[])["POOLS", "DATABASES", "USERS"])
+            foreach (var subject in (string[])["POOLS", "DATABASES", "USERS"])
             {
-                var rows = (await pooler.ConsoleAsync($"SHOW {show}")).EnsureSuccess().Lines;
-                names.AddRange(rows.Select(row => $"{show} {string.Join('|', row.Split('|').Take(2))}"));
+                var rows = (await pooler.ConsoleAsync($"SHOW {subject}")).EnsureSuccess().Lines;
+                names.AddRange(rows.Select(row => $"{subject} {string.Join('|', row.Split('|').Take(2))}"));
             }
 
             using HttpClient browser = new();
             var metrics = await browser.GetStringAsync(
-                new Uri($"http://127.0.0.1:{web}/metrics"),
+                new Uri($"http://127.0.0.1:{webPort}/metrics"),
                 TestContext.Current.CancellationToken
             );
             Assert.Contains($"\"{database}/{Users.Scram}\"", metrics, StringComparison.Ordinal);
@@ -116,7 +116,7 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
     [InlineData("KILL", "RESUME")]
     [InlineData("PAUSE", "RESUME")]
     [InlineData("RECONNECT", null)]
-    public async Task A_new_client_gets_the_database_s_current_parameters(string command, string? then)
+    public async Task A_new_client_gets_the_database_s_current_parameters(string command, string? followUpCommand)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
@@ -127,8 +127,8 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
             using (var old = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
                 await old.QueryAsync("select 1");
             (await pooler.ConsoleAsync($"{command} {database}")).EnsureSuccess();
-            if (then is not null)
-                (await pooler.ConsoleAsync($"{then} {database}")).EnsureSuccess();
+            if (followUpCommand is not null)
+                (await pooler.ConsoleAsync($"{followUpCommand} {database}")).EnsureSuccess();
 
             using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
             Assert.Equal(zone, client.Parameters["TimeZone"]);

@@ -31,8 +31,8 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
             ("client_tls_key_file", key),
             ("default_pool_size", 1)
         );
-        var host = config.Databases["*"];
-        config.Databases[one] = config.Databases[two] = config.Databases[three] = host;
+        var entry = config.Databases["*"];
+        config.Databases[one] = config.Databases[two] = config.Databases[three] = entry;
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var same = await pooler.ConnectAsync(one);
         await using var moved = await pooler.ConnectAsync(two);
@@ -41,12 +41,12 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
             $"{Connections.GetConnectionString(pooler.Port, one, Users.Trust)};SSL Mode=Require"
         );
         await encrypted.OpenAsync(TestContext.Current.CancellationToken);
-        const string Pid = "select pg_backend_pid()";
-        var (sameServer, movedServer) = (await same.ScalarAsync(Pid), await moved.ScalarAsync(Pid));
+        const string PidSql = "select pg_backend_pid()";
+        var (samePid, movedPid) = (await same.ScalarAsync(PidSql), await moved.ScalarAsync(PidSql));
         Assert.Equal("1", await removed.ScalarAsync("select 1"));
 
         // The second entry points elsewhere, the third is gone, and settings of every kind change.
-        config.Databases[two] = $"{host} application_name=elsewhere dbname={one}";
+        config.Databases[two] = $"{entry} application_name=elsewhere dbname={one}";
         config.Databases.Remove(three);
         config.Databases.Remove("*");
         config.Settings["default_pool_size"] = "2";
@@ -56,13 +56,13 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         await pooler.ReloadAsync(config);
 
         await pooler.WaitUntilIdleAsync(one);
-        Assert.Equal(sameServer, await same.ScalarAsync(Pid));
+        Assert.Equal(samePid, await same.ScalarAsync(PidSql));
         await pooler.WaitUntilIdleAsync(one);
-        Assert.Equal(sameServer, await encrypted.ScalarAsync(Pid));
-        Assert.NotEqual(movedServer, await moved.ScalarAsync(Pid));
+        Assert.Equal(samePid, await encrypted.ScalarAsync(PidSql));
+        Assert.NotEqual(movedPid, await moved.ScalarAsync(PidSql));
         Assert.Equal(one, await moved.ScalarAsync("select current_database()"));
-        var gone = await Assert.ThrowsAsync<PostgresException>(() => removed.ScalarAsync("select 1"));
-        Assert.Equal("database removed", gone.MessageText);
+        var removedError = await Assert.ThrowsAsync<PostgresException>(() => removed.ScalarAsync("select 1"));
+        Assert.Equal("database removed", removedError.MessageText);
         await pooler.WaitForLogAsync("listen_backlog has changed, which requires a restart");
     }
 
@@ -72,10 +72,10 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         var database = await postgres.CreateDatabaseAsync();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
         await using var pooler = await DcpProcess.StartAsync(config);
-        var done = new int[6];
+        var commitCounts = new int[6];
         Task[] work =
         [
-            .. done.Select(
+            .. commitCounts.Select(
                 (_, number) =>
                     Task.Run(async () =>
                     {
@@ -85,21 +85,21 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
                             await client.ExecuteAsync("begin");
                             Assert.Equal("1", await client.ScalarAsync("select 1"));
                             await client.ExecuteAsync("commit");
-                            Interlocked.Increment(ref done[number]);
+                            Interlocked.Increment(ref commitCounts[number]);
                         }
                     })
             ),
         ];
-        await Progress.WaitForAllAsync(done, work);
+        await Progress.WaitForAllAsync(commitCounts, work);
         for (var i = 0; i < 30; i++)
         {
-            // Every other one has an error in it, and changes nothing.
+            // Every second reload has an error in the file, and changes nothing.
             config.Settings["default_pool_size"] = i % 2 == 0 ? $"{1 + (i % 5)}" : "none";
             await pooler.RewriteAsync(config);
             Assert.Equal(i % 2 == 0, (await pooler.ConsoleAsync("RELOAD")).ExitCode == 0);
         }
 
-        await Progress.WaitForAllAsync(done, work);
+        await Progress.WaitForAllAsync(commitCounts, work);
         await _stop.CancelAsync();
         await Task.WhenAll(work);
     }

@@ -30,26 +30,26 @@ public sealed class RetryTests(PostgresFixture postgres)
             await setup.ExecuteAsync("insert into counts select i, 0 from generate_series(1, 3) i");
         }
 
-        var outcomes = await Task.WhenAll(
-            Enumerable.Range(0, Clients).Select(i => AddAsync(pooler, prepares: i % 2 == 0))
+        var conflictCounts = await Task.WhenAll(
+            Enumerable.Range(0, Clients).Select(i => IncrementAsync(pooler, usesPrepare: i % 2 == 0))
         );
 
-        var failed = outcomes.Sum();
+        var conflicts = conflictCounts.Sum();
         var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
         await using var check = await pooler.ConnectAsync("app", Users.Admin);
         // Each success has added one to the sum, no more and no less.
         Assert.Equal(
-            ((Clients * Rounds) - failed).ToString(CultureInfo.InvariantCulture),
+            ((Clients * Rounds) - conflicts).ToString(CultureInfo.InvariantCulture),
             await check.ScalarAsync("select sum(n) from counts")
         );
         if (retries == 0)
         {
-            Assert.True(failed > 0, "there was no conflict");
+            Assert.True(conflicts > 0, "there was no conflict");
             Assert.Equal(["0", "0", "0", "0", "0"], retryStats[2..7]);
         }
         else
         {
-            Assert.Equal(0, failed);
+            Assert.Equal(0, conflicts);
             Assert.NotEqual("0", retryStats[3]);
             Assert.NotEqual("0", retryStats[4]);
             Assert.Equal("0", retryStats[5]);
@@ -75,41 +75,41 @@ public sealed class RetryTests(PostgresFixture postgres)
         await check.ExecuteAsync("create table accounts (id int primary key, amount int, moves int default 0)");
         await check.ExecuteAsync("insert into accounts select i, 1000 from generate_series(1, 3) i");
 
-        var outcomes = await Task.WhenAll(
-            Enumerable.Range(0, Clients).Select(i => TransferAsync(pooler, i, prepares: i % 2 == 0))
+        var conflictCounts = await Task.WhenAll(
+            Enumerable.Range(0, Clients).Select(i => TransferAsync(pooler, i, usesPrepare: i % 2 == 0))
         );
 
-        var failed = outcomes.Sum();
+        var conflicts = conflictCounts.Sum();
         Assert.Equal("3000", await check.ScalarAsync("select sum(amount) from accounts"));
         Assert.Equal(
-            (2 * ((Clients * Rounds) - failed)).ToString(CultureInfo.InvariantCulture),
+            (2 * ((Clients * Rounds) - conflicts)).ToString(CultureInfo.InvariantCulture),
             await check.ScalarAsync("select sum(moves) from accounts")
         );
         var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
         Assert.Equal($"{retries}", retryStats[7]);
         if (retries == 0)
-            Assert.True(failed > 0, "there was no conflict");
+            Assert.True(conflicts > 0, "there was no conflict");
         else
-            Assert.Equal((0, true, "0"), (failed, retryStats[9] != "0", retryStats[10]));
+            Assert.Equal((0, true, "0"), (conflicts, retryStats[9] != "0", retryStats[10]));
     }
 
     /// <summary>
     /// Makes transfers, and continues with the next one after a conflict. Returns the number of conflicts that the
     /// client was told.
     /// </summary>
-    private static async Task<int> TransferAsync(PoolerProcess pooler, int number, bool prepares)
+    private static async Task<int> TransferAsync(PoolerProcess pooler, int number, bool usesPrepare)
     {
         await using var connection = await pooler.ConnectAsync("app", Users.Admin);
         await using NpgsqlCommand move = new(
             "update accounts set amount = amount + $1, moves = moves + 1 where id = $2",
             connection
         );
-        var (by, id) = (new NpgsqlParameter<int>(), new NpgsqlParameter<int>());
-        move.Parameters.Add(by);
+        var (amount, id) = (new NpgsqlParameter<int>(), new NpgsqlParameter<int>());
+        move.Parameters.Add(amount);
         move.Parameters.Add(id);
-        if (prepares)
+        if (usesPrepare)
             await move.PrepareAsync(TestContext.Current.CancellationToken);
-        var failed = 0;
+        var conflicts = 0;
         for (var i = 0; i < Rounds; i++)
         {
             try
@@ -117,33 +117,33 @@ public sealed class RetryTests(PostgresFixture postgres)
                 await connection.ExecuteAsync("begin");
                 // Always in the same order: there is no deadlock.
                 var from = 1 + ((i + number) % 2);
-                (by.TypedValue, id.TypedValue) = (-1, from);
+                (amount.TypedValue, id.TypedValue) = (-1, from);
                 await move.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
-                (by.TypedValue, id.TypedValue) = (1, 3);
+                (amount.TypedValue, id.TypedValue) = (1, 3);
                 await move.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
                 await connection.ExecuteAsync("commit");
             }
             catch (PostgresException exception) when (exception.SqlState == "40001")
             {
-                failed++;
+                conflicts++;
                 await connection.ExecuteAsync("rollback");
             }
         }
 
-        return failed;
+        return conflicts;
     }
 
-    /// <summary>Number of conflicts that the client was told.</summary>
-    private static async Task<int> AddAsync(PoolerProcess pooler, bool prepares)
+    /// <summary>Increments the counters repeatedly. Returns the number of conflicts that reached the client.</summary>
+    private static async Task<int> IncrementAsync(PoolerProcess pooler, bool usesPrepare)
     {
         await using var connection = await pooler.ConnectAsync("app", Users.Admin);
         await using NpgsqlCommand command = new(
             "update counts set n = n + 1 where id = 1 + (select sum(n) from counts) % 3",
             connection
         );
-        if (prepares)
+        if (usesPrepare)
             await command.PrepareAsync(TestContext.Current.CancellationToken);
-        var failed = 0;
+        var conflicts = 0;
         for (var i = 0; i < Rounds; i++)
         {
             try
@@ -152,10 +152,10 @@ public sealed class RetryTests(PostgresFixture postgres)
             }
             catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.SerializationFailure)
             {
-                failed++;
+                conflicts++;
             }
         }
 
-        return failed;
+        return conflicts;
     }
 }

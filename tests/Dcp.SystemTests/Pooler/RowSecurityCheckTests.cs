@@ -8,12 +8,12 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>The SQL of docs/row-security.md, and what <c>dcp check --ask</c> says about departures from it.</summary>
 public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Page = "docs/row-security.md";
+    private const string GuidePath = "docs/row-security.md";
 
     private readonly SharedTempDirectory _files = new();
     private string _database = "";
 
-    private string Pool => $"pool_{_database}";
+    private string PoolRole => $"pool_{_database}";
 
     public void Dispose() => _files.Dispose();
 
@@ -42,7 +42,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
                 + "alter default privileges revoke execute on functions from public;",
             $"revoke truncate, trigger, references on invoices from {grantee}"
         );
-        await using var tenant = await postgres.ConnectAsync(_database, Pool);
+        await using var tenant = await postgres.ConnectAsync(_database, PoolRole);
 
         foreach (
             var sql in (string[])["table dcp_client.key", "truncate dcp_client.key", "create table dcp_client.t ()"]
@@ -54,7 +54,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
         Assert.DoesNotContain("database \"app\"", (await CheckRun.RunAsync(config)).Error, StringComparison.Ordinal);
 
         await using var owner = await postgres.ConnectAsync(_database, Users.Admin);
-        await owner.ExecuteAsync($"grant pg_read_all_data to {Pool}");
+        await owner.ExecuteAsync($"grant pg_read_all_data to {PoolRole}");
         Assert.Equal("0", await tenant.ScalarAsync("select count(*)::text from dcp_client.key"));
     }
 
@@ -110,12 +110,12 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
     {
         var cancellation = TestContext.Current.CancellationToken;
         _database = await postgres.CreateDatabaseAsync();
-        var key = _files["identity.key"];
-        await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64), cancellation);
+        var keyFile = _files["identity.key"];
+        await File.WriteAllTextAsync(keyFile, RandomNumberGenerator.GetHexString(64), cancellation);
         var guide = Sample
-            .Parse(Page, await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, Page), cancellation))
+            .Parse(GuidePath, await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, GuidePath), cancellation))
             .Where(sample => sample.Language == "sql")
-            .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", key, StringComparison.Ordinal));
+            .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", keyFile, StringComparison.Ordinal));
         var sql = $"""
             create role POOL login password '{Users.Password}';
             {before}
@@ -123,13 +123,13 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
             grant select, insert, update, delete on invoices to POOL;
             {after}
             """;
-        var owner = $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}";
-        (await Tool.PsqlAsync(owner, sql.Replace("POOL", Pool, StringComparison.Ordinal))).EnsureSuccess();
+        var ownerConninfo = $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}";
+        (await Tool.PsqlAsync(ownerConninfo, sql.Replace("POOL", PoolRole, StringComparison.Ordinal))).EnsureSuccess();
 
         var config = PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"));
         config.Databases["app"] =
-            $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={Pool} password='{Users.Password}' "
-            + $"identity_setting=app.user identity_key_file={key}";
+            $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={PoolRole} password='{Users.Password}' "
+            + $"identity_setting=app.user identity_key_file={keyFile}";
         return config;
     }
 }

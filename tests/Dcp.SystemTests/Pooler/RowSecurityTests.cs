@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Pooler;
 /// </summary>
 public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Rows = "select coalesce(string_agg(tenant, ',' order by id), '') from invoices";
+    private const string VisibleRowsSql = "select coalesce(string_agg(tenant, ',' order by id), '') from invoices";
 
     private readonly SharedTempDirectory _files = new();
     private readonly CertificateFiles _certificates = new();
@@ -52,8 +52,8 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         await using var anna = await pooler.ConnectAsync("app", "anna");
         await using var ben = await pooler.ConnectAsync("app", "ben");
         var identity = await anna.ScalarAsync("select current_setting('app.user')");
-        Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
-        // What anna had on this connection is worth nothing on the next one.
+        Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
+        // Anna's signed identity is valid only on this server connection, so replace the connection.
         (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
         var sql = attack.Replace("BADGE", identity, StringComparison.Ordinal);
 
@@ -61,34 +61,38 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         {
             await ben.ExecuteAsync("begin");
             await ben.ExecuteAsync(sql);
-            Assert.Contains(await ben.ScalarAsync(Rows), (string[])["", "ben"]);
+            Assert.Contains(await ben.ScalarAsync(VisibleRowsSql), (string[])["", "ben"]);
             await ben.ExecuteAsync(end);
-            Assert.Equal("ben", await ben.ScalarAsync(Rows));
-            Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
+            Assert.Equal("ben", await ben.ScalarAsync(VisibleRowsSql));
+            Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
         }
 
         // In one text, as psql sends it.
-        var output = await Tool.PsqlAsync(pooler.Conninfo("app", "ben"), $"{sql}; {Rows}", password: Users.Password);
+        var output = await Tool.PsqlAsync(
+            pooler.Conninfo("app", "ben"),
+            $"{sql}; {VisibleRowsSql}",
+            password: Users.Password
+        );
         Assert.DoesNotContain("anna,anna", output.Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_name_is_right_for_every_kind_of_request()
+    public async Task The_identity_is_right_for_every_kind_of_request()
     {
         await using var pooler = await StartAsync(("auth_type", "scram-sha-256"));
         await using var anna = await pooler.ConnectAsync("app", "anna");
         await using var ben = await pooler.ConnectAsync("app", "ben");
-        var large = $"{Rows} /* {new string('x', 100_000)} */";
-        await using NpgsqlCommand prepared = new(Rows, ben);
+        var largeSql = $"{VisibleRowsSql} /* {new string('x', 100_000)} */";
+        await using NpgsqlCommand prepared = new(VisibleRowsSql, ben);
         await prepared.PrepareAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlCommand largePrepared = new(large, ben);
+        await using NpgsqlCommand largePrepared = new(largeSql, ben);
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
+            Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
             Assert.Equal("ben", await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-            Assert.Equal("anna,anna", await anna.ScalarAsync(large));
-            Assert.Equal("ben", await ben.ScalarAsync(large));
-            Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
+            Assert.Equal("anna,anna", await anna.ScalarAsync(largeSql));
+            Assert.Equal("ben", await ben.ScalarAsync(largeSql));
+            Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
             await largePrepared.PrepareAsync(TestContext.Current.CancellationToken);
             Assert.Equal("ben", await largePrepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             await largePrepared.UnprepareAsync(TestContext.Current.CancellationToken);
@@ -96,7 +100,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_client_cannot_begin_with_a_value_of_its_own()
+    public async Task A_client_cannot_set_the_identity_as_a_startup_parameter()
     {
         await using var pooler = await StartAsync(("auth_type", "scram-sha-256"), ("ignore_startup_parameters", ""));
         var error = await Assert.ThrowsAsync<PostgresException>(async () =>
@@ -111,7 +115,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task The_name_may_come_from_the_certificate()
+    public async Task The_identity_may_come_from_the_certificate()
     {
         var (certificate, key) = _certificates.Issue("localhost");
         var map = _certificates.Write("ident.conf", "staff anna clerk\n");
@@ -124,17 +128,17 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
             ("client_tls_key_file", key),
-            ("client_tls_ca_file", _certificates.Authority)
+            ("client_tls_ca_file", _certificates.AuthorityPath)
         );
-        var (ownCertificate, ownKey) = _certificates.Issue("anna", secretKey: true);
+        var (ownCertificate, ownKey) = _certificates.Issue("anna", ownerOnlyKey: true);
 
         Assert.Equal(
             "anna,anna",
             (
                 await Tool.PsqlAsync(
                     $"host=localhost port={pooler.Port} dbname=app user=clerk sslmode=verify-full "
-                        + $"sslrootcert={_certificates.Authority} sslcert={ownCertificate} sslkey={ownKey}",
-                    Rows
+                        + $"sslrootcert={_certificates.AuthorityPath} sslcert={ownCertificate} sslkey={ownKey}",
+                    VisibleRowsSql
                 )
             )
                 .EnsureSuccess()
@@ -142,7 +146,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         );
         Assert.Contains(
             "login rejected",
-            (await Tool.PsqlAsync(pooler.Conninfo("app", "clerk"), Rows)).Error,
+            (await Tool.PsqlAsync(pooler.Conninfo("app", "clerk"), VisibleRowsSql)).Error,
             StringComparison.Ordinal
         );
         await pooler.WaitForLogAsync("database \"app\" requires certificate authentication (identity)");
@@ -150,10 +154,10 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
 
     private Task<PoolerProcess> StartAsync(params (string, object)[] settings) => StartAsync("", settings);
 
-    private async Task<PoolerProcess> StartAsync(string extra, params (string, object)[] settings)
+    private async Task<PoolerProcess> StartAsync(string entryOptions, params (string, object)[] settings)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var pool = $"pool_{database}";
+        var poolRole = $"pool_{database}";
         var key = _files["identity.key"];
         await File.WriteAllTextAsync(
             key,
@@ -171,10 +175,10 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", key, StringComparison.Ordinal));
         var sql = $"""
             {string.Concat(samples)}
-            create role {pool} login password '{Users.Password}';
-            grant select on invoices to {pool};
+            create role {poolRole} login password '{Users.Password}';
+            grant select on invoices to {poolRole};
             -- Names must hold even for tenants that have this right.
-            grant temporary on database {database} to {pool};
+            grant temporary on database {database} to {poolRole};
             insert into invoices values (1, 'anna'), (2, 'ben'), (3, 'anna');
             """;
         (
@@ -194,8 +198,8 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         foreach (var user in new[] { "anna", "ben", "clerk" })
             config.Userlist[user] = Users.Password;
         config.Databases["app"] =
-            $"host=127.0.0.1 port={postgres.Port} dbname={database} user={pool} password='{Users.Password}' "
-            + $"identity_setting=app.user identity_key_file={key} {extra}";
+            $"host=127.0.0.1 port={postgres.Port} dbname={database} user={poolRole} password='{Users.Password}' "
+            + $"identity_setting=app.user identity_key_file={key} {entryOptions}";
         return await DcpProcess.StartAsync(config);
     }
 }

@@ -11,7 +11,7 @@ public sealed class SecretCommandTests(PostgresFixture postgres)
         const string user = "hashed_by_dcp";
         await using var admin = await postgres.ConnectAsync("app", Users.Admin);
         await admin.ExecuteAsync($"create role {user} login password '{Users.Password}'");
-        var created = await Tool.RunAsync(await DcpBinary.PathAsync(), ["secret"], input: $"{Users.Password}\n");
+        var created = await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["secret"], input: $"{Users.Password}\n");
         var secret = created.EnsureSuccess().Output.Trim();
         var config = PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"));
         config.Userlist[user] = secret;

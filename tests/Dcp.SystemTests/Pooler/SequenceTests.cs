@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>currval and lastval return the client's own number or an error, on a server that clients share.</summary>
 public sealed class SequenceTests(PostgresFixture postgres)
 {
-    private const string Undefined = "error 55000";
+    private const string UndefinedError = "error 55000";
 
     /// <summary>The trigger of <c>watched</c> may change the session, so dcp resets the server after it.</summary>
     private const string Schema = """
@@ -27,7 +27,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     [MemberData(nameof(Queries))]
     public async Task No_client_gets_another_client_s_sequence_value(string table, string query, bool extended)
     {
-        var database = await CreateAsync();
+        var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
@@ -51,7 +51,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     [InlineData("execute recall")]
     public async Task A_block_or_a_prepared_statement_gets_no_other_client_s_sequence_value(string query)
     {
-        var database = await CreateAsync();
+        var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
@@ -66,7 +66,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     [InlineData(true)]
     public async Task A_sequence_value_from_a_function_is_known_within_its_transaction(bool extended)
     {
-        var database = await CreateAsync();
+        var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
@@ -85,7 +85,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
         bool extended
     )
     {
-        var database = await CreateAsync();
+        var database = await CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("server_round_robin", 1))
         );
@@ -104,7 +104,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     [Fact]
     public async Task A_write_that_is_followed_by_lastval_does_not_see_another_clients_number()
     {
-        var database = await CreateAsync();
+        var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
@@ -119,7 +119,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     [Fact]
     public async Task Resetting_a_server_wastes_no_cached_numbers()
     {
-        var database = await CreateAsync($"{Schema}; alter sequence numbers cache 100");
+        var database = await CreateDatabaseAsync($"{Schema}; alter sequence numbers cache 100");
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
@@ -130,7 +130,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     }
 
     private static void AssertUndefined(List<string> response) =>
-        Assert.StartsWith(Undefined, Assert.Single(response), StringComparison.Ordinal);
+        Assert.StartsWith(UndefinedError, Assert.Single(response), StringComparison.Ordinal);
 
     private static Task<List<string>> QueryAsync(RawClient client, string sql, bool extended) =>
         client.QueryAsync(
@@ -142,7 +142,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     private Task<PoolerProcess> StartAsync() =>
         DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("default_pool_size", 1)));
 
-    private async Task<string> CreateAsync(string schema = Schema)
+    private async Task<string> CreateDatabaseAsync(string schema = Schema)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var admin = await postgres.ConnectAsync(database, Users.Admin);

@@ -59,13 +59,13 @@ public sealed class ServerLossTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         using FakeCluster cluster = new(postgres.Port);
-        await using var pooler = await StartAsync($"{cluster.Entry} dbname={database} pool_size=1");
+        await using var pooler = await StartAsync($"{cluster.EntryOptions} dbname={database} pool_size=1");
         await using var client = await pooler.ConnectAsync("app", Users.Admin);
         await client.ExecuteAsync("create table log (entry text)");
         await using var transaction = await client.BeginTransactionAsync(TestContext.Current.CancellationToken);
         await client.ExecuteAsync("insert into log values ('once')");
 
-        cluster.Nodes.Single(node => node.Connections > 0).Kill();
+        cluster.Nodes.Single(node => node.ConnectionCount > 0).Kill();
         await Eventually.TrueAsync(async () =>
             (await pooler.ConsoleAsync("SHOW CLOSES")).Output.Contains("server conn crashed?", StringComparison.Ordinal)
         );

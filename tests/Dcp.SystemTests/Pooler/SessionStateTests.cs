@@ -120,15 +120,15 @@ public sealed class SessionStateTests(PostgresFixture postgres)
             Assert.Equal("3", await two.ScalarAsync("execute p(1)"));
             if (round % 2 == 0)
                 await three.ExecuteAsync("commit");
-            Assert.Equal("26000", await AssertFailsAsync(three, "execute p(1)"));
+            Assert.Equal("26000", await GetErrorStateAsync(three, "execute p(1)"));
         }
 
         await one.ExecuteAsync("deallocate p");
-        Assert.Equal("26000", await AssertFailsAsync(one, "execute p(1)"));
+        Assert.Equal("26000", await GetErrorStateAsync(one, "execute p(1)"));
         Assert.Equal("q", await one.ScalarAsync("execute \"Q;\""));
         Assert.Equal("3", await two.ScalarAsync("execute p(1)"));
         await two.ExecuteAsync("deallocate all");
-        Assert.Equal("26000", await AssertFailsAsync(two, "execute p(1)"));
+        Assert.Equal("26000", await GetErrorStateAsync(two, "execute p(1)"));
     }
 
     [Fact]
@@ -136,14 +136,14 @@ public sealed class SessionStateTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(("pinned_idle_timeout", "200ms"));
-        await using var free = await pooler.ConnectAsync(database);
-        await free.ExecuteAsync("select 1");
+        await using var unpinned = await pooler.ConnectAsync(database);
+        await unpinned.ExecuteAsync("select 1");
         await using var pinned = await pooler.ConnectAsync(database);
         await pinned.ExecuteAsync("create temp table t(a int)");
 
         // There is one server: this waits until it is free.
-        Assert.Equal("1", await free.ScalarAsync("select 1"));
-        Assert.Equal("57P05", await AssertFailsAsync(pinned, "select 1"));
+        Assert.Equal("1", await unpinned.ScalarAsync("select 1"));
+        Assert.Equal("57P05", await GetErrorStateAsync(pinned, "select 1"));
     }
 
     [Theory]
@@ -153,7 +153,11 @@ public sealed class SessionStateTests(PostgresFixture postgres)
     [InlineData("declare c cursor with hold for select 1", "close c", "cursor with hold")]
     [InlineData("select set_config(lower('A.b'), 'x', false)", "discard all", "custom setting")]
     [InlineData("do $$begin execute 'create temp table t(a int)'; end$$", "drop table t", "temporary table")]
-    public async Task State_that_cannot_follow_keeps_the_client_on_its_server(string sql, string end, string word)
+    public async Task State_that_cannot_follow_keeps_the_client_on_its_server(
+        string sql,
+        string releaseSql,
+        string pinReason
+    )
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
@@ -162,19 +166,23 @@ public sealed class SessionStateTests(PostgresFixture postgres)
 
         await one.ExecuteAsync(sql);
         var pid = (await one.ScalarAsync("select pg_backend_pid()"))!;
-        Assert.Contains($"|{word}", (await pooler.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
-        var waits = two.ScalarAsync("select pg_backend_pid()");
+        Assert.Contains($"|{pinReason}", (await pooler.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
+        var waitingQuery = two.ScalarAsync("select pg_backend_pid()");
         await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
             clients.Contains("|waiting|", StringComparison.Ordinal)
         );
         Assert.Equal(pid, await one.ScalarAsync("select pg_backend_pid()"));
-        Assert.False(waits.IsCompleted);
-        await one.ExecuteAsync(end);
-        Assert.Equal(pid, await waits);
+        Assert.False(waitingQuery.IsCompleted);
+        await one.ExecuteAsync(releaseSql);
+        Assert.Equal(pid, await waitingQuery);
 
         await using var three = await pooler.ConnectAsync(database);
         Assert.Equal(pid, await three.ScalarAsync("select pg_backend_pid()"));
-        Assert.DoesNotContain($"|{word}", (await pooler.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            $"|{pinReason}",
+            (await pooler.ConsoleAsync("SHOW CLIENTS")).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -189,7 +197,7 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         await one.ExecuteAsync("begin; create temp table t(a int) on commit drop; commit");
 
         Assert.Equal("", await two.ScalarAsync("select coalesce(current_setting('app.x', true), '')"));
-        Assert.Equal("42P01", await AssertFailsAsync(one, "select * from t"));
+        Assert.Equal("42P01", await GetErrorStateAsync(one, "select * from t"));
     }
 
     [Fact]
@@ -206,8 +214,8 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         await using var two = await pooler.ConnectAsync(database);
 
         Assert.Equal("4MB", await two.ScalarAsync("show work_mem"));
-        Assert.Equal("42P01", await AssertFailsAsync(two, "select * from t"));
-        Assert.Equal("26000", await AssertFailsAsync(two, "execute p"));
+        Assert.Equal("42P01", await GetErrorStateAsync(two, "select * from t"));
+        Assert.Equal("26000", await GetErrorStateAsync(two, "execute p"));
         await using var direct = await postgres.ConnectAsync(database, Users.Admin);
 
         // Its server may have been closed, which takes a moment.
@@ -227,11 +235,11 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         await using var pooler = await StartAsync(("transaction_state", "refuse"));
         await using var one = await pooler.ConnectAsync(database);
 
-        Assert.Equal("0A000", await AssertFailsAsync(one, sql));
+        Assert.Equal("0A000", await GetErrorStateAsync(one, sql));
         Assert.Equal("1", await one.ScalarAsync("select 1"));
         await one.ExecuteAsync("begin");
-        Assert.Equal("0A000", await AssertFailsAsync(one, sql));
-        Assert.Equal("25P02", await AssertFailsAsync(one, "select 1"));
+        Assert.Equal("0A000", await GetErrorStateAsync(one, sql));
+        Assert.Equal("25P02", await GetErrorStateAsync(one, "select 1"));
         await one.ExecuteAsync("rollback");
         await one.ExecuteAsync("set local work_mem = '1MB'");
         Assert.Equal("4MB", await one.ScalarAsync("show work_mem"));
@@ -246,7 +254,7 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         );
     }
 
-    /// <summary>A copy of the request is kept, and still the server gets other words.</summary>
+    /// <summary>dcp keeps a copy of the request for retries, but must still replace the statement.</summary>
     [Fact]
     public async Task With_refuse_a_retryable_statement_is_rejected_too()
     {
@@ -300,6 +308,6 @@ public sealed class SessionStateTests(PostgresFixture postgres)
             )
         );
 
-    private static async Task<string> AssertFailsAsync(NpgsqlConnection connection, string sql) =>
+    private static async Task<string> GetErrorStateAsync(NpgsqlConnection connection, string sql) =>
         (await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync(sql))).SqlState;
 }

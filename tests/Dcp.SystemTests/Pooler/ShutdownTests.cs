@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>The two ways to end that wait, by command, with clients in every state.</summary>
+/// <summary>SHUTDOWN WAIT_FOR_SERVERS and WAIT_FOR_CLIENTS, with clients in every state.</summary>
 public sealed class ShutdownTests(PostgresFixture postgres)
 {
     [Fact]
@@ -17,13 +17,16 @@ public sealed class ShutdownTests(PostgresFixture postgres)
         await using var waiting = await pooler.ConnectAsync(database);
         await using var idle = await pooler.ConnectAsync(database);
         await busy.ExecuteAsync("begin");
-        var waits = waiting.ScalarAsync("select 1");
+        var waitingQuery = waiting.ScalarAsync("select 1");
         await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
             clients.Contains("|waiting|", StringComparison.Ordinal)
         );
 
         (await pooler.ConsoleAsync("SHUTDOWN WAIT_FOR_SERVERS")).EnsureSuccess();
-        Assert.Equal("server shutting down", (await Assert.ThrowsAsync<PostgresException>(() => waits)).MessageText);
+        Assert.Equal(
+            "server shutting down",
+            (await Assert.ThrowsAsync<PostgresException>(() => waitingQuery)).MessageText
+        );
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => pooler.ConnectAsync(database));
         Assert.Equal("1", await busy.ScalarAsync("select 1"));
         await busy.ExecuteAsync("commit");
@@ -45,10 +48,10 @@ public sealed class ShutdownTests(PostgresFixture postgres)
 
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => pooler.ConnectAsync(database));
         Assert.Equal("1", await client.ScalarAsync("select 1"));
-        var console = $"host={pooler.Directory} port={pooler.Port} dbname=pgbouncer user={Users.Admin}";
+        var consoleConninfo = $"host={pooler.Directory} port={pooler.Port} dbname=pgbouncer user={Users.Admin}";
         Assert.Contains(
             $"{database}|{Users.Trust}|1|",
-            (await Tool.PsqlAsync(console, "SHOW POOLS")).EnsureSuccess().Output,
+            (await Tool.PsqlAsync(consoleConninfo, "SHOW POOLS")).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
         Assert.NotEqual(

@@ -5,7 +5,7 @@ namespace Dcp.SystemTests.Support;
 /// <summary>File access of an unprivileged user.</summary>
 internal static class Accounts
 {
-    /// <summary>False when some directory on the way is closed to others, as a home of root's is.</summary>
+    /// <summary>Returns false if a parent directory is closed to other users, as root's home is.</summary>
     public static bool CanReach(UnixAccount? account, string path)
     {
         if (account is null)

@@ -8,14 +8,13 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class BrowserFixture : IAsyncLifetime
 {
-    private const string Chromium = "/usr/bin/chromium";
+    private const string ChromiumPath = "/usr/bin/chromium";
 
     // On a machine that does much else, everything takes long.
     private const int TimeoutMs = 180_000;
 
     /// <summary>
-    /// For conditions of a page. By default the browser tries them for each picture that it draws, and draws pictures
-    /// only for that.
+    /// Polls page conditions at an interval. By default the browser renders frames only to check them.
     /// </summary>
     public static WaitForFunctionOptions WaitOptions { get; } = new() { Timeout = TimeoutMs, PollingInterval = 50 };
 
@@ -24,11 +23,11 @@ public sealed class BrowserFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Assert.True(File.Exists(Chromium), $"{Chromium} is missing: apt-get install chromium");
+        Assert.True(File.Exists(ChromiumPath), $"{ChromiumPath} is missing: apt-get install chromium");
         _browser = await Puppeteer.LaunchAsync(
             new LaunchOptions
             {
-                ExecutablePath = Chromium,
+                ExecutablePath = ChromiumPath,
                 Timeout = TimeoutMs,
                 ProtocolTimeout = TimeoutMs,
                 Headless = true,

@@ -10,8 +10,8 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class CertificateFiles : IDisposable
 {
-    /// <summary>Of all certificates but those of authorities: to make a key takes a core for a while.</summary>
-    private static readonly Lazy<string> s_key = new(() =>
+    /// <summary>One key for all certificates except authorities, because generating a key is slow.</summary>
+    private static readonly Lazy<string> s_sharedKeyPem = new(() =>
     {
         using var key = RSA.Create(2048);
         return key.ExportPkcs8PrivateKeyPem();
@@ -35,30 +35,30 @@ public sealed class CertificateFiles : IDisposable
         CertificateRequest request = new("CN=Authority", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(2));
-        File.WriteAllText(Authority, _authority.ExportCertificatePem());
+        File.WriteAllText(AuthorityPath, _authority.ExportCertificatePem());
     }
 
-    public string Authority => Path.Combine(_directory, "authority.crt");
+    public string AuthorityPath => Path.Combine(_directory, "authority.crt");
 
     /// <summary>The key that certificates share.</summary>
-    public static RSA SharedKey()
+    public static RSA LoadSharedKey()
     {
         var key = RSA.Create();
-        key.ImportFromPem(s_key.Value);
+        key.ImportFromPem(s_sharedKeyPem.Value);
         return key;
     }
 
     /// <summary>The files of a certificate and its key.</summary>
     /// <param name="commonName">Also the name of a host that it is for.</param>
-    /// <param name="secretKey">Readable by us alone, as psql asks for its own.</param>
+    /// <param name="ownerOnlyKey">Makes the key readable only by its owner, as psql requires.</param>
     /// <param name="addresses">Additional addresses in the certificate.</param>
     public (string Certificate, string Key) Issue(
         string commonName,
-        bool secretKey = false,
+        bool ownerOnlyKey = false,
         params IEnumerable<string> addresses
     )
     {
-        using var key = SharedKey();
+        using var key = LoadSharedKey();
         using var authority = _authority.GetECDsaPrivateKey()!;
         CertificateRequest request = new($"CN={commonName}", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         SubjectAlternativeNameBuilder names = new();
@@ -78,15 +78,17 @@ public sealed class CertificateFiles : IDisposable
         File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
         File.SetUnixFileMode(
             $"{path}.key",
-            UnixFileMode.UserRead | (secretKey ? UnixFileMode.None : UnixFileMode.GroupRead | UnixFileMode.OtherRead)
+            UnixFileMode.UserRead | (ownerOnlyKey ? UnixFileMode.None : UnixFileMode.GroupRead | UnixFileMode.OtherRead)
         );
         return ($"{path}.crt", $"{path}.key");
     }
 
-    /// <summary>Settings that give a PostgreSQL TLS, with a key that it alone can read, as it asks for.</summary>
+    /// <summary>
+    /// Settings that give a PostgreSQL TLS, with a key that only its account can read, as it requires.
+    /// </summary>
     public async Task<Dictionary<string, string>> IssueForServerAsync(string name)
     {
-        var (certificate, key) = Issue(name, secretKey: true, "127.0.0.1");
+        var (certificate, key) = Issue(name, ownerOnlyKey: true, "127.0.0.1");
         if (UnixAccount.ForDatabase() is { } account)
             (await Tool.RunAsync("chown", [$"{account.Uid}:{account.Gid}", key])).EnsureSuccess();
         return new()

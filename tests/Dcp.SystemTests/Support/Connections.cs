@@ -3,7 +3,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
-/// Real connections: Npgsql's own pool is off, and nothing is asked of the server that the test did not ask.
+/// Real connections: Npgsql's own pool is off, and Npgsql sends no queries of its own.
 /// </summary>
 public static class Connections
 {
@@ -45,14 +45,16 @@ public static class Connections
         return await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Cancels the command when its <c>pg_sleep</c> is seen to run, and waits until it says so.</summary>
-    /// <param name="direct">To the same server, past the pooler.</param>
+    /// <summary>
+    /// Cancels the command when its <c>pg_sleep</c> is running, and asserts that it fails as canceled.
+    /// </summary>
+    /// <param name="direct">A direct connection to the same server.</param>
     public static async Task CancelSleepAsync(this NpgsqlCommand sleep, NpgsqlConnection direct)
     {
-        var sleeping = sleep.ExecuteNonQueryAsync(CancellationToken.None);
+        var sleepTask = sleep.ExecuteNonQueryAsync(CancellationToken.None);
         await direct.WaitUntilSleepingAsync(sleep.Connection!.Database);
         sleep.Cancel();
-        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
+        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal(
             PostgresErrorCodes.QueryCanceled,
             Assert.IsType<PostgresException>(canceled.InnerException).SqlState
@@ -60,12 +62,12 @@ public static class Connections
     }
 
     /// <summary>Waits until a session in the database sleeps: from then on a cancel request has an effect.</summary>
-    /// <param name="mark">Part of the statement's text, if other sessions may sleep there as well.</param>
-    public static Task WaitUntilSleepingAsync(this NpgsqlConnection direct, string database, string mark = "") =>
+    /// <param name="queryText">Part of the statement's text, if other sessions may sleep there as well.</param>
+    public static Task WaitUntilSleepingAsync(this NpgsqlConnection direct, string database, string queryText = "") =>
         Eventually.EqualAsync("1", () =>
             direct.ScalarAsync(
                 $"select count(*) from pg_stat_activity where datname = '{database}' "
-                    + $"and wait_event = 'PgSleep' and query like '%{mark}%'"
+                    + $"and wait_event = 'PgSleep' and query like '%{queryText}%'"
             )
         );
 

@@ -12,14 +12,14 @@ public sealed class CountingRelay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stop = new();
-    private readonly Task _accepting;
+    private readonly Task _acceptLoop;
     private int _roundTrips;
     private int _statements;
 
     public CountingRelay(int databasePort)
     {
         _listener.Start();
-        _accepting = AcceptAsync(databasePort);
+        _acceptLoop = AcceptAsync(databasePort);
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
@@ -31,7 +31,7 @@ public sealed class CountingRelay : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _accepting;
+        await _acceptLoop;
         _listener.Dispose();
         _stop.Dispose();
     }
@@ -52,14 +52,14 @@ public sealed class CountingRelay : IAsyncDisposable
 
     private async Task RelayAsync(TcpClient pooler, int databasePort)
     {
-        using var front = pooler;
-        using TcpClient back = new() { NoDelay = true };
-        front.NoDelay = true;
-        await back.ConnectAsync(IPAddress.Loopback, databasePort, _stop.Token);
+        using var poolerSide = pooler;
+        using TcpClient databaseSide = new() { NoDelay = true };
+        poolerSide.NoDelay = true;
+        await databaseSide.ConnectAsync(IPAddress.Loopback, databasePort, _stop.Token);
         var hasResponse = 0;
         await Task.WhenAny(
-            SendAsync(front.GetStream(), back.GetStream()),
-            RelayResponsesAsync(back.GetStream(), front.GetStream())
+            RelayRequestsAsync(poolerSide.GetStream(), databaseSide.GetStream()),
+            RelayResponsesAsync(databaseSide.GetStream(), poolerSide.GetStream())
         );
 
         async Task RelayResponsesAsync(Stream from, Stream to)
@@ -72,19 +72,19 @@ public sealed class CountingRelay : IAsyncDisposable
             }
         }
 
-        async Task SendAsync(Stream from, Stream to)
+        async Task RelayRequestsAsync(Stream from, Stream to)
         {
             var buffer = new byte[1024 * 1024];
             var (filled, isLoggedIn) = (0, false);
             while (await from.ReadAsync(buffer.AsMemory(filled), _stop.Token) is > 0 and var length)
             {
-                var isNew = Interlocked.Exchange(ref hasResponse, 0) == 1;
+                var startsRoundTrip = Interlocked.Exchange(ref hasResponse, 0) == 1;
                 var part = buffer.AsMemory(filled, length).ToArray();
-                if (isNew && !IsSchemaQuery(part))
+                if (startsRoundTrip && !IsSchemaQuery(part))
                     Interlocked.Increment(ref _roundTrips);
 
                 // The startup packet has no type, and is all that is sent before its response.
-                filled = isLoggedIn ? Count(buffer.AsSpan(0, filled + length)) : 0;
+                filled = isLoggedIn ? CountStatements(buffer.AsSpan(0, filled + length)) : 0;
                 isLoggedIn = true;
                 await to.WriteAsync(part, _stop.Token);
             }
@@ -94,8 +94,11 @@ public sealed class CountingRelay : IAsyncDisposable
     private static bool IsSchemaQuery(ReadOnlySpan<byte> bytes) =>
         bytes.IndexOf("SET LOCAL search_path=pg_catalog"u8) >= 0;
 
-    /// <summary>Counts the whole messages, and moves the rest to the front. Returns its length.</summary>
-    private int Count(Span<byte> bytes)
+    /// <summary>
+    /// Counts the statements in complete messages, and moves the incomplete rest to the front. Returns the length of
+    /// that rest.
+    /// </summary>
+    private int CountStatements(Span<byte> bytes)
     {
         var rest = bytes;
         while (

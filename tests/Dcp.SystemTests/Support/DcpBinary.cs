@@ -8,18 +8,18 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 internal static class DcpBinary
 {
-    private static readonly Lazy<Task<string>> Built = new(BuildAsync);
+    private static readonly Lazy<Task<string>> s_binaryPath = new(BuildAsync);
 
     /// <summary>The repository's directory.</summary>
     public static string Root { get; } = FindRoot();
 
-    public static Task<string> PathAsync() => Built.Value;
+    public static Task<string> GetPathAsync() => s_binaryPath.Value;
 
     /// <summary>Copies the program and its libraries, for a user who cannot reach them where they are.</summary>
     public static string CopyTo(string directory)
     {
-        var binary = Built.Value.IsCompletedSuccessfully
-            ? Built.Value.Result
+        var binary = s_binaryPath.Value.IsCompletedSuccessfully
+            ? s_binaryPath.Value.Result
             : throw new InvalidOperationException("Not built yet.");
         var files = Directory.GetFiles(Path.GetDirectoryName(binary)!);
         Copy(files.Where(file => Path.GetExtension(file) is not (".dbg" or ".pdb")), directory);
@@ -27,8 +27,8 @@ internal static class DcpBinary
     }
 
     /// <summary>
-    /// Copies programs in another process. Here, another test's child could inherit the open copy, and a program cannot
-    /// be started while it is open for writing.
+    /// Copies programs in another process. In this process, another test's child could inherit the open file, and a
+    /// program cannot be started while it is open for writing.
     /// </summary>
     public static void Copy(IEnumerable<string> programs, string to)
     {
@@ -39,8 +39,8 @@ internal static class DcpBinary
 
     private static async Task<string> BuildAsync()
     {
-        if (Environment.GetEnvironmentVariable("DCP_TEST_BINARY") is { Length: > 0 } named)
-            return Path.GetFullPath(named, Root);
+        if (Environment.GetEnvironmentVariable("DCP_TEST_BINARY") is { Length: > 0 } configuredPath)
+            return Path.GetFullPath(configuredPath, Root);
         (await Tool.RunAsync(Path.Combine(Root, "dcp"), ["--native"], TimeSpan.FromMinutes(10))).EnsureSuccess();
         return Path.Combine(Root, "artifacts", "bin", "dcp");
     }

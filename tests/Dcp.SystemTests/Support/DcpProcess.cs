@@ -12,7 +12,7 @@ public static class DcpProcess
     /// As many event loops as on a machine with 12 cores, so that small machines also test their interaction. Tests may
     /// choose another number.
     /// </summary>
-    private const string Reactors = "3";
+    private const string DefaultReactorCount = "3";
 
     /// <summary><c>dcp serve FILE</c>.</summary>
     /// <param name="port">Port to listen on; null for a free one.</param>
@@ -33,8 +33,8 @@ public static class DcpProcess
         StartWithCommandAsync(config, command => command, null, "supervise");
 
     /// <summary><c>dcp serve -R FILE</c>, which takes <paramref name="old"/> over; done when it is up.</summary>
-    /// <param name="config">As of the old one, with the same <c>unix_socket_dir</c>, which is neither's own
-    /// directory.</param>
+    /// <param name="config">Must have the old process's <c>unix_socket_dir</c>, outside the directories of both
+    /// processes.</param>
     public static async Task<PoolerProcess> TakeOverAsync(PoolerConfig config, PoolerProcess old)
     {
         var successor = await StartWithCommandAsync(config, command => [.. command, "-R"], old.Port);
@@ -42,26 +42,26 @@ public static class DcpProcess
         return successor;
     }
 
-    /// <summary><c>dcp serve FILE</c>, started by a command that is made of that.</summary>
+    /// <summary><c>dcp serve FILE</c>, with a command line that the caller can wrap or change.</summary>
     public static async Task<PoolerProcess> StartWithCommandAsync(
         PoolerConfig config,
-        Func<string[], IEnumerable<string>> command,
+        Func<string[], IEnumerable<string>> wrapCommand,
         int? port = null,
         string verb = "serve"
     )
     {
-        config.Settings.TryAdd(PoolerConfig.Reactors, Reactors);
-        var binary = await DcpBinary.PathAsync();
+        config.Settings.TryAdd(PoolerConfig.ReactorsSetting, DefaultReactorCount);
+        var binary = await DcpBinary.GetPathAsync();
         var reachable = Accounts.CanReach(UnixAccount.ForDatabase(), binary);
         return await PoolerProcess.StartAsync(config, port, directory =>
-            command([reachable ? binary : DcpBinary.CopyTo(directory), verb, Path.Combine(directory, "pooler.ini")])
+            wrapCommand([reachable ? binary : DcpBinary.CopyTo(directory), verb, Path.Combine(directory, "pooler.ini")])
         );
     }
 
     /// <summary>Runs any other verb to its end.</summary>
     public static async Task<ToolResult> RunAsync(
         IEnumerable<string> arguments,
-        TimeSpan? limit = null,
+        TimeSpan? timeout = null,
         string input = ""
-    ) => await Tool.RunAsync(await DcpBinary.PathAsync(), arguments, limit, input);
+    ) => await Tool.RunAsync(await DcpBinary.GetPathAsync(), arguments, timeout, input);
 }

@@ -2,7 +2,9 @@ using Dcp.Workload.Database;
 
 namespace Dcp.SystemTests.Support;
 
-/// <summary>The distribution's HAProxy, with a file of the test's: what dcp's balancing is held against.</summary>
+/// <summary>
+/// The distribution's HAProxy, with a test's configuration. It is the reference for dcp's load balancing.
+/// </summary>
 public sealed class HaproxyProcess : IAsyncDisposable
 {
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
@@ -22,12 +24,12 @@ public sealed class HaproxyProcess : IAsyncDisposable
     public string Log => _log.Text;
 
     /// <summary>Starts it and waits until it listens.</summary>
-    /// <param name="port">Any that the file binds.</param>
-    public static async Task<HaproxyProcess> StartAsync(string file, int port)
+    /// <param name="port">Any port that the configuration binds.</param>
+    public static async Task<HaproxyProcess> StartAsync(string configText, int port)
     {
         var directory = GuardedProcess.CreateDirectory("dcp-test-haproxy-");
         var path = Path.Combine(directory, "haproxy.cfg");
-        await File.WriteAllTextAsync(path, file + "\n");
+        await File.WriteAllTextAsync(path, configText + "\n");
         LogFile log = new(directory);
         HaproxyProcess haproxy = new(
             await GuardedProcess.StartAsync(

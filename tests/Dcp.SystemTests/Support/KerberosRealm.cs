@@ -21,7 +21,7 @@ public sealed class KerberosRealm : IAsyncDisposable
     private KerberosRealm() { }
 
     /// <summary>The key table of the service.</summary>
-    public string KeyFile => _files["service.keytab"];
+    public string KeytabPath => _files["service.keytab"];
 
     /// <summary>Variables with which programs find the realm and the tickets of its user.</summary>
     public IReadOnlyDictionary<string, string> Environment =>
@@ -101,10 +101,10 @@ public sealed class KerberosRealm : IAsyncDisposable
         );
         await RunAsync("kdb5_util", "create", "-s", "-r", Name, "-P", Password);
         foreach (var user in users)
-            await AdministerAsync($"add_principal -pw \"{Password}\" {user}");
-        await AdministerAsync("add_principal -randkey postgres/localhost");
-        await AdministerAsync($"ktadd -k {KeyFile} postgres/localhost");
-        File.SetUnixFileMode(KeyFile, (UnixFileMode)0b110_100_100);
+            await RunKadminAsync($"add_principal -pw \"{Password}\" {user}");
+        await RunKadminAsync("add_principal -randkey postgres/localhost");
+        await RunKadminAsync($"ktadd -k {KeytabPath} postgres/localhost");
+        File.SetUnixFileMode(KeytabPath, (UnixFileMode)0b110_100_100);
         _process = await GuardedProcess.StartAsync(
             GuardedProcess.CreateDirectory("dcp-test-kdc-"),
             null,
@@ -125,7 +125,7 @@ public sealed class KerberosRealm : IAsyncDisposable
         await LogOutAsync();
     }
 
-    private Task AdministerAsync(string command) => RunAsync("kadmin.local", "-r", Name, "-q", command);
+    private Task RunKadminAsync(string command) => RunAsync("kadmin.local", "-r", Name, "-q", command);
 
     private async Task RunAsync(string program, params string[] arguments) =>
         (await Tool.RunAsync($"/usr/sbin/{program}", arguments, environment: Environment)).EnsureSuccess();

@@ -7,20 +7,22 @@ namespace Dcp.SystemTests.Support;
 public sealed class LabScope : IAsyncDisposable
 {
     private static readonly TimeSpan UpTimeout = TimeSpan.FromMinutes(4);
-    private static int s_count;
+    private static int s_labCount;
 
     /// <summary>
     /// A token timeout that a host meets even when tests use all cores: the tests check correctness, not speed.
     /// </summary>
-    public const string LongTokenTimeout = "3000";
+    public const string CorosyncTokenTimeoutMs = "3000";
 
     public string Name { get; } =
         string.Create(
             CultureInfo.InvariantCulture,
-            $"test-{Environment.ProcessId}-{Interlocked.Increment(ref s_count)}"
+            $"test-{Environment.ProcessId}-{Interlocked.Increment(ref s_labCount)}"
         );
 
-    /// <summary>Skips the test, with the reason, where a lab cannot be.</summary>
+    /// <summary>
+    /// Creates a scope without starting the lab. Skips the test, with the reason, if this machine cannot run one.
+    /// </summary>
     public static async Task<LabScope> CreateAsync()
     {
         var check = await DcpProcess.RunAsync(["lab", "check"]);
@@ -37,7 +39,7 @@ public sealed class LabScope : IAsyncDisposable
         {
             (
                 await DcpProcess.RunAsync(
-                    ["lab", "up", "--name", lab.Name, "--token", LongTokenTimeout, .. arguments],
+                    ["lab", "up", "--name", lab.Name, "--token", CorosyncTokenTimeoutMs, .. arguments],
                     UpTimeout
                 )
             ).EnsureSuccess();
@@ -55,7 +57,7 @@ public sealed class LabScope : IAsyncDisposable
 
     /// <summary>Runs dcp in a host of the lab.</summary>
     public async Task<ToolResult> RunDcpAsync(string host, params string[] arguments) =>
-        await ExecAsync(host, [await DcpBinary.PathAsync(), .. arguments]);
+        await ExecAsync(host, [await DcpBinary.GetPathAsync(), .. arguments]);
 
     /// <summary>Runs a command in a host of the lab.</summary>
     public Task<ToolResult> ExecAsync(string host, params string[] command) =>

@@ -10,8 +10,8 @@ internal sealed class LogFile : IDisposable
 {
     private readonly FileStream _file;
 
-    /// <param name="directory">Of the process that is about to start: its guard appends to the file that is made
-    /// here.</param>
+    /// <param name="directory">The directory of the process that is about to start. Its guard appends to the file
+    /// created here.</param>
     public LogFile(string directory) =>
         _file = new FileStream(
             Path.Combine(directory, "log"),

@@ -12,9 +12,9 @@ internal sealed class LoopbackServer : IAsyncDisposable
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _connections = [];
-    private readonly Task _loop;
+    private readonly Task _acceptLoop;
 
-    /// <param name="serve">Owns the socket; a side that is gone and the end of the test are no errors of its.</param>
+    /// <param name="serve">Serves one connection. Socket errors and cancellation are ignored.</param>
     /// <param name="port">Port to listen on; null for a free one, which is not used again after the server's
     /// end.</param>
     internal LoopbackServer(Func<Socket, CancellationToken, Task> serve, int? port = null)
@@ -23,7 +23,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
         _listener = new TcpListener(IPAddress.Loopback, port ?? Ports.Reserve());
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
-        _loop = AcceptAsync();
+        _acceptLoop = AcceptAsync();
     }
 
     internal int Port { get; }
@@ -31,7 +31,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _loop;
+        await _acceptLoop;
         _listener.Stop();
         await Task.WhenAll(_connections);
         _stop.Dispose();

@@ -10,10 +10,10 @@ namespace Dcp.SystemTests.Support;
 public sealed class PoolerConfig
 {
     /// <summary>A setting that PgBouncer does not have: see <see cref="DcpProcess"/>.</summary>
-    internal const string Reactors = "reactors";
+    internal const string ReactorsSetting = "reactors";
 
-    /// <summary>Another one. At 0, dcp checks every server that it believes to be clean.</summary>
-    internal const string AuditDelay = "server_audit_delay";
+    /// <summary>A setting that only dcp has. At 0, dcp checks every server that it believes to be clean.</summary>
+    internal const string AuditDelaySetting = "server_audit_delay";
 
     private bool _hasBackgroundWork = true;
 
@@ -41,7 +41,7 @@ public sealed class PoolerConfig
     public string ExtraSections { get; set; } = "";
 
     /// <summary>
-    /// Any database of <paramref name="server"/> by its own name, the client's user towards the server.
+    /// Creates a configuration whose wildcard entry passes any database and user to <paramref name="server"/>.
     /// </summary>
     public static PoolerConfig For(PostgresServer server, params (string Name, object Value)[] settings)
     {
@@ -59,7 +59,7 @@ public sealed class PoolerConfig
     public PoolerConfig WithoutBackgroundWork()
     {
         _hasBackgroundWork = false;
-        Settings[AuditDelay] = Settings["server_check_delay"] = "3600";
+        Settings[AuditDelaySetting] = Settings["server_check_delay"] = "3600";
         return this;
     }
 
@@ -92,9 +92,9 @@ public sealed class PoolerConfig
     }
 
     private string UserlistText() =>
-        string.Concat(Userlist.Select(entry => $"\"{Quote(entry.Key)}\" \"{Quote(entry.Value)}\"\n"));
+        string.Concat(Userlist.Select(entry => $"\"{EscapeQuotes(entry.Key)}\" \"{EscapeQuotes(entry.Value)}\"\n"));
 
-    private static string Quote(string text) => text.Replace("\"", "\"\"", StringComparison.Ordinal);
+    private static string EscapeQuotes(string text) => text.Replace("\"", "\"\"", StringComparison.Ordinal);
 
     private static void AppendSection(StringBuilder text, string name, Dictionary<string, string> entries)
     {

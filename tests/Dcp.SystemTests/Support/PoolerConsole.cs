@@ -12,13 +12,13 @@ internal static class PoolerConsole
 {
     internal static async Task<ToolResult> QueryAsync(EndPoint endPoint, string command)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Tool.DefaultTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(Tool.DefaultTimeout);
         SimpleQuerySettings settings = new(endPoint, Users.Admin, "pgbouncer", Users.Password, "psql");
         try
         {
-            using var client = await SimpleQueryClient.ConnectAsync(settings, limit.Token);
-            var response = await client.QueryAsync(command, limit.Token);
+            using var client = await SimpleQueryClient.ConnectAsync(settings, timeout.Token);
+            var response = await client.QueryAsync(command, timeout.Token);
             return new ToolResult(
                 command,
                 0,

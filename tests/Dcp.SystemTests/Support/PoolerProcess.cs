@@ -29,7 +29,7 @@ public sealed class PoolerProcess : IAsyncDisposable
     public int Port { get; }
 
     /// <summary>The test hides state from dcp on purpose. Otherwise a finding of its audit fails the test.</summary>
-    public bool ExpectsFindings { get; set; }
+    public bool ExpectsAuditFindings { get; set; }
 
     private bool _isDisposed;
 
@@ -46,27 +46,28 @@ public sealed class PoolerProcess : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <param name="command">Program and arguments, given the directory.</param>
+    /// <param name="getCommand">Program and arguments, given the directory.</param>
     internal static async Task<PoolerProcess> StartAsync(
         PoolerConfig config,
         int? port,
-        Func<string, IEnumerable<string>> command
+        Func<string, IEnumerable<string>> getCommand
     )
     {
-        // PgBouncer refuses to run as root, and what holds for one is tried on the other.
+        // PgBouncer refuses to run as root, and dcp runs as the same account so that the two are comparable.
         var account = UnixAccount.ForDatabase();
         var directory = GuardedProcess.CreateDirectory("dcp-test-pooler-");
-        var listen = port ?? Ports.Reserve();
-        await config.WriteAsync(directory, listen);
+        var listenPort = port ?? Ports.Reserve();
+        await config.WriteAsync(directory, listenPort);
         LogFile log = new(directory);
-        string[] words = [.. command(directory)];
+        string[] commandLine = [.. getCommand(directory)];
         // TERM would wait for clients that a test has left.
-        var process = await GuardedProcess.StartAsync(directory, account, "QUIT", StopTimeout, words);
-        PoolerProcess pooler = new(process, log, listen);
+        var process = await GuardedProcess.StartAsync(directory, account, "QUIT", StopTimeout, commandLine);
+        PoolerProcess pooler = new(process, log, listenPort);
         try
         {
-            // The port of one that takes over is open already. It may be refused and end, which is for its test to see.
-            var takesOver = words.Contains("-R");
+            // In a takeover the port is already open. The takeover may be refused, which the test must be able to
+            // observe.
+            var takesOver = commandLine.Contains("-R");
             if (!takesOver || port is null)
                 await pooler.WaitUntilListeningAsync();
 
@@ -112,7 +113,7 @@ public sealed class PoolerProcess : IAsyncDisposable
         );
 
     /// <summary>
-    /// Waits until a server of this database is idle. After a client has its response, dcp may still ask or clean its
+    /// Waits until a server of this database is idle. After a client has its response, dcp may still probe or reset its
     /// server, and would open another one for the next request.
     /// </summary>
     public Task WaitUntilIdleAsync(string database = "app") =>
@@ -139,11 +140,11 @@ public sealed class PoolerProcess : IAsyncDisposable
 
     public async Task<int> WaitForExitAsync()
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StopTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(StopTimeout);
         try
         {
-            await _process.WaitForExitAsync(limit.Token);
+            await _process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -180,7 +181,7 @@ public sealed class PoolerProcess : IAsyncDisposable
         var log = Log;
         _log.Dispose();
         Assert.False(log.Contains("internal error", StringComparison.Ordinal), log);
-        Assert.False(!ExpectsFindings && log.Contains("the audit found", StringComparison.Ordinal), log);
+        Assert.False(!ExpectsAuditFindings && log.Contains("the audit found", StringComparison.Ordinal), log);
     }
 
     private Task WaitUntilUpAsync() =>

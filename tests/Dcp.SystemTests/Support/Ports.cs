@@ -6,30 +6,30 @@ namespace Dcp.SystemTests.Support;
 /// <summary>
 /// Ports of 127.0.0.1 for servers under test, without races: below the kernel's range for outgoing connections, and
 /// held by a lock file each until this process ends, so that no other test process on the machine takes one between the
-/// look and the bind, or while a server restarts.
+/// check and the bind, or while a server restarts.
 /// </summary>
 public static class Ports
 {
-    private const int First = 20000;
-    private const int Count = 10000;
+    private const int FirstPort = 20000;
+    private const int PortCount = 10000;
 
     private static readonly Lock s_lock = new();
-    private static readonly List<FileStream> Held = [];
+    private static readonly List<FileStream> s_lockFiles = [];
 
     /// <exception cref="InvalidOperationException">All ten thousand are taken.</exception>
     public static int Reserve()
     {
         var directory = Path.Combine(Path.GetTempPath(), "dcp-test-ports");
         Directory.CreateDirectory(directory, (UnixFileMode)0b111_111_111 | UnixFileMode.StickyBit);
-        var start = Random.Shared.Next(Count);
-        for (var i = 0; i < Count; i++)
+        var start = Random.Shared.Next(PortCount);
+        for (var i = 0; i < PortCount; i++)
         {
-            var port = First + ((start + i) % Count);
-            if (TryHold(Path.Combine(directory, $"{port}")) && IsFree(port))
+            var port = FirstPort + ((start + i) % PortCount);
+            if (TryLock(Path.Combine(directory, $"{port}")) && IsFree(port))
                 return port;
         }
 
-        throw new InvalidOperationException($"No free port from {First} to {First + Count - 1}.");
+        throw new InvalidOperationException($"No free port from {FirstPort} to {FirstPort + PortCount - 1}.");
     }
 
     public static async Task<bool> IsListeningAsync(int port)
@@ -46,7 +46,7 @@ public static class Ports
         }
     }
 
-    private static bool TryHold(string path)
+    private static bool TryLock(string path)
     {
         try
         {
@@ -60,7 +60,7 @@ public static class Ports
                 }
             );
             lock (s_lock)
-                Held.Add(file);
+                s_lockFiles.Add(file);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -12,7 +12,7 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class PostgresFixture : IAsyncLifetime
 {
-    private static int _databases;
+    private static int _databaseCount;
 
     public PostgresServer Server { get; private set; } = null!;
 
@@ -21,15 +21,15 @@ public sealed class PostgresFixture : IAsyncLifetime
     public async ValueTask InitializeAsync() => Server = await PostgresServer.StartAsync();
 
     /// <summary>
-    /// Nothing: its guards stop the server and remove the data of hundreds of databases when this process has ended,
-    /// which need not wait for that.
+    /// Does nothing. The guard processes stop the server and remove its data after this process has exited, so the test
+    /// run does not wait for that.
     /// </summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Makes a database that no other test uses.</summary>
     public async Task<string> CreateDatabaseAsync()
     {
-        var name = $"test{Interlocked.Increment(ref _databases)}";
+        var name = $"test{Interlocked.Increment(ref _databaseCount)}";
         await Server.CreateDatabaseAsync(name);
         return name;
     }

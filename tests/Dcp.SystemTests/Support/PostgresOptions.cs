@@ -18,10 +18,10 @@ public sealed record PostgresOptions
     [$"host replication {Users.Admin} 127.0.0.1/32 trust", .. HbaByUser];
 
     /// <summary>Directory of <c>initdb</c> and <c>postgres</c>; null for those of the system.</summary>
-    public string? Programs { get; init; }
+    public string? ProgramDirectory { get; init; }
 
     /// <summary>Port of the primary that this one follows; null: it is a primary itself.</summary>
-    public int? StandbyOf { get; init; }
+    public int? PrimaryPort { get; init; }
 
     public int MaxConnections { get; init; } = 200;
 
@@ -31,6 +31,6 @@ public sealed record PostgresOptions
     /// <summary>Databases to create, which every user can access.</summary>
     public IReadOnlyList<string> Databases { get; init; } = ["app"];
 
-    /// <summary>Further settings by PostgreSQL's names; they win.</summary>
+    /// <summary>Further PostgreSQL settings, which override the defaults.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 }

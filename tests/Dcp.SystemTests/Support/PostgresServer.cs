@@ -29,7 +29,7 @@ public sealed class PostgresServer : IAsyncDisposable
         wait
         """;
 
-    // Bounds for what never comes.
+    // These timeouts only end a test that hangs.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(10);
 
@@ -66,11 +66,11 @@ public sealed class PostgresServer : IAsyncDisposable
     public static async Task<PostgresServer> StartAsync(PostgresOptions? options = null)
     {
         options ??= new PostgresOptions();
-        var programs = options.Programs ?? PostgresPrograms.FindDirectory();
+        var programDirectory = options.ProgramDirectory ?? PostgresPrograms.FindDirectory();
         var dataOwner = await StartDataOwnerAsync(
-            options.StandbyOf is { } primary
-                ? GetBaseBackupCommand(programs, primary)
-                : await CopyTemplateAsync(programs)
+            options.PrimaryPort is { } primaryPort
+                ? GetBaseBackupCommand(programDirectory, primaryPort)
+                : await CopyTemplateAsync(programDirectory)
         );
         PostgresServer server = new(options, UnixAccount.ForDatabase(), dataOwner);
         try
@@ -86,10 +86,10 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// A standby that follows this server; it ends as a primary by <see cref="PromoteAsync"/>. The options of this one
-    /// must let it in (<see cref="PostgresOptions.HbaForStandbys"/>).
+    /// A standby that follows this server; it ends as a primary by <see cref="PromoteAsync"/>. This server's options
+    /// must allow replication (<see cref="PostgresOptions.HbaForStandbys"/>).
     /// </summary>
-    public Task<PostgresServer> StartStandbyAsync() => StartAsync(_options with { StandbyOf = Port });
+    public Task<PostgresServer> StartStandbyAsync() => StartAsync(_options with { PrimaryPort = Port });
 
     /// <summary>Makes a primary of a standby; done when it takes writes.</summary>
     public async Task PromoteAsync()
@@ -103,7 +103,7 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         List<string> command =
         [
-            Path.Combine(_options.Programs ?? PostgresPrograms.FindDirectory(), "postgres"),
+            Path.Combine(_options.ProgramDirectory ?? PostgresPrograms.FindDirectory(), "postgres"),
             "-D",
             Path.Combine(SocketDirectory, "data"),
         ];
@@ -171,8 +171,8 @@ public sealed class PostgresServer : IAsyncDisposable
         await using var connection = await ConnectAsync("postgres", Users.Admin);
         // No client ever connects to this template; autovacuum may connect to the other one.
         await connection.ExecuteAsync($"create database \"{name}\" template template0");
-        await using var inside = await ConnectAsync(name, Users.Admin);
-        await inside.ExecuteAsync("grant all on schema public to public");
+        await using var newDatabase = await ConnectAsync(name, Users.Admin);
+        await newDatabase.ExecuteAsync("grant all on schema public to public");
     }
 
     public Task<NpgsqlConnection> ConnectAsync(string database, string user) =>
@@ -191,7 +191,7 @@ public sealed class PostgresServer : IAsyncDisposable
         await WaitForDataAsync(_dataOwner);
         await WriteHbaAsync(_options.Hba);
         await RestartAsync();
-        if (_options.StandbyOf is not null)
+        if (_options.PrimaryPort is not null)
             return;
 
         var roles = string.Concat(
@@ -227,16 +227,18 @@ public sealed class PostgresServer : IAsyncDisposable
             );
     }
 
-    private static async Task<string[]> CopyTemplateAsync(string programs)
+    private static async Task<string[]> CopyTemplateAsync(string programDirectory)
     {
-        var template = await s_templates.GetOrAdd(programs, _ => new(() => CreateTemplateAsync(programs))).Value;
+        var template = await s_templates
+            .GetOrAdd(programDirectory, _ => new(() => CreateTemplateAsync(programDirectory)))
+            .Value;
         return ["cp", "-r", Path.Combine(template.Directory, "data"), "data"];
     }
 
-    private static async Task<GuardedProcess> CreateTemplateAsync(string programs)
+    private static async Task<GuardedProcess> CreateTemplateAsync(string programDirectory)
     {
         var dataOwner = await StartDataOwnerAsync([
-            Path.Combine(programs, "initdb"),
+            Path.Combine(programDirectory, "initdb"),
             "-D",
             "data",
             "-U",
@@ -252,15 +254,15 @@ public sealed class PostgresServer : IAsyncDisposable
         return dataOwner;
     }
 
-    private static string[] GetBaseBackupCommand(string programs, int primary) =>
+    private static string[] GetBaseBackupCommand(string programDirectory, int primaryPort) =>
         [
-            Path.Combine(programs, "pg_basebackup"),
+            Path.Combine(programDirectory, "pg_basebackup"),
             "-D",
             "data",
             "-h",
             "127.0.0.1",
             "-p",
-            $"{primary}",
+            $"{primaryPort}",
             "-U",
             "postgres",
             "-R",
@@ -292,7 +294,7 @@ public sealed class PostgresServer : IAsyncDisposable
             ["synchronous_commit"] = "off",
             ["full_page_writes"] = "off",
 
-            // For large data that stays: here they would only use the cores.
+            // These help only with large, long-lived data. Here they would waste CPU.
             ["autovacuum"] = "off",
             ["jit"] = "off",
         };
@@ -301,17 +303,19 @@ public sealed class PostgresServer : IAsyncDisposable
         return settings;
     }
 
-    private async Task EndAsync(Action end)
+    private async Task EndAsync(Action sendSignal)
     {
         var process = _process ?? throw new InvalidOperationException("PostgreSQL is not running.");
-        end();
-        using CancellationTokenSource limit = new(StopTimeout);
-        await process.WaitForExitAsync(limit.Token);
+        sendSignal();
+        using CancellationTokenSource timeout = new(StopTimeout);
+        await process.WaitForExitAsync(timeout.Token);
         await process.DisposeAsync();
         _process = null;
     }
 
-    /// <summary>All its processes; the postmaster, the first of them, is held still so that none joins them.</summary>
+    /// <summary>
+    /// Returns all process IDs, the postmaster first. Suspends the postmaster, so that it starts no more.
+    /// </summary>
     private int[] GetAllPids()
     {
         Signals.Send(Pid, Signals.Stop);

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Support;
 internal static class Processes
 {
     /// <summary>
-    /// Those whose parent it is now. A list of the kernel's for each thread (<c>children</c>) would not do: a child
+    /// Returns the current children of a process. The kernel's per-thread <c>children</c> lists are unreliable: a child
     /// moves to another thread when the one that started it ends, and may be in neither list when they are read one
     /// after the other.
     /// </summary>
@@ -24,7 +24,7 @@ internal static class Processes
                         ? one
                         : 0
                 )
-                .Where(one => one != 0 && Stat(one) is [_, var parent, ..] && parent == $"{pid}"),
+                .Where(one => one != 0 && ReadStatFields(one) is [_, var parent, ..] && parent == $"{pid}"),
         ];
 
     /// <summary>The command line; empty if the process has ended.</summary>
@@ -40,8 +40,8 @@ internal static class Processes
         }
     }
 
-    /// <summary>False once it has ended, whether or not its parent has asked how.</summary>
-    public static bool IsAlive(int pid) => Stat(pid) is [not ("Z" or "X"), ..];
+    /// <summary>Returns false once the process has exited, even if it is still a zombie.</summary>
+    public static bool IsAlive(int pid) => ReadStatFields(pid) is [not ("Z" or "X"), ..];
 
     /// <summary>Waits for the end of a process that may not be a child of this one; a minute at the most.</summary>
     public static Task WaitForEndAsync(int pid) => Eventually.TrueAsync(() => !IsAlive(pid), () => $"process {pid}");
@@ -50,7 +50,7 @@ internal static class Processes
     /// The process's state, its parent and the fields after them; null if there is no such process. The name before
     /// them may contain any character.
     /// </summary>
-    private static string[]? Stat(int pid)
+    private static string[]? ReadStatFields(int pid)
     {
         try
         {

@@ -4,18 +4,18 @@ namespace Dcp.SystemTests.Support;
 internal static class Progress
 {
     /// <summary>Waits until each client has done more work. Fails the test if a client has failed.</summary>
-    /// <param name="done">Number of each client's completed steps, counted by the client.</param>
-    internal static Task WaitForAllAsync(int[] done, IReadOnlyCollection<Task> clients)
+    /// <param name="stepCounts">Number of each client's completed steps, counted by the client.</param>
+    internal static Task WaitForAllAsync(int[] stepCounts, IReadOnlyCollection<Task> clients)
     {
-        int[] before = [.. done];
+        int[] before = [.. stepCounts];
         return Eventually.TrueAsync(
             async () =>
             {
                 foreach (var client in clients.Where(client => client.IsFaulted))
                     await client;
-                return before.Index().All(client => Volatile.Read(ref done[client.Index]) != client.Item);
+                return before.Index().All(client => Volatile.Read(ref stepCounts[client.Index]) != client.Item);
             },
-            () => $"Steps before: {string.Join(' ', before)}. Now: {string.Join(' ', done)}.",
+            () => $"Steps before: {string.Join(' ', before)}. Now: {string.Join(' ', stepCounts)}.",
             source: "every client has made progress"
         );
     }

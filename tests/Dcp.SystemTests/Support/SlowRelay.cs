@@ -6,47 +6,47 @@ namespace Dcp.SystemTests.Support;
 /// <summary>Delays a server's answers: requests are forwarded at once, answers after a delay.</summary>
 public sealed class SlowRelay : IAsyncDisposable
 {
-    private readonly LoopbackServer _front;
-    private readonly int _server;
-    private int _accepted;
+    private readonly LoopbackServer _listener;
+    private readonly int _serverPort;
+    private int _acceptedCount;
     private long _responseCount;
-    private long _delay;
+    private long _delayTicks;
 
     /// <param name="server">Port of the server.</param>
     public SlowRelay(int server)
     {
-        _server = server;
-        _front = new LoopbackServer(
-            (client, stopToken) => RelayAsync(client, Interlocked.Increment(ref _accepted), stopToken)
+        _serverPort = server;
+        _listener = new LoopbackServer(
+            (client, stopToken) => RelayAsync(client, Interlocked.Increment(ref _acceptedCount), stopToken)
         );
     }
 
-    public int Port => _front.Port;
+    public int Port => _listener.Port;
 
     /// <summary>Delay of each response from now on.</summary>
     public TimeSpan Delay
     {
-        get => new(Interlocked.Read(ref _delay));
-        set => Interlocked.Exchange(ref _delay, value.Ticks);
+        get => new(Interlocked.Read(ref _delayTicks));
+        set => Interlocked.Exchange(ref _delayTicks, value.Ticks);
     }
 
     /// <summary>Connections, counted from 1, that get no response at all.</summary>
     public ISet<int> SilentConnections { get; init; } = new HashSet<int>();
 
     /// <summary>Connections so far.</summary>
-    public int Accepted => Volatile.Read(ref _accepted);
+    public int AcceptedCount => Volatile.Read(ref _acceptedCount);
 
-    /// <summary>Portions of bytes that the server has answered with so far.</summary>
+    /// <summary>The number of response chunks relayed so far.</summary>
     public long ResponseCount => Interlocked.Read(ref _responseCount);
 
-    public ValueTask DisposeAsync() => _front.DisposeAsync();
+    public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
     private async Task RelayAsync(Socket client, int number, CancellationToken stop)
     {
         using Socket server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         client.NoDelay = server.NoDelay = true;
         using var stopToken = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        await server.ConnectAsync(IPAddress.Loopback, _server, stopToken.Token);
+        await server.ConnectAsync(IPAddress.Loopback, _serverPort, stopToken.Token);
 
         // Whichever side ends first ends both: a check that gave up must not be held any longer.
         await Task.WhenAny(
@@ -56,7 +56,7 @@ public sealed class SlowRelay : IAsyncDisposable
         await stopToken.CancelAsync();
     }
 
-    /// <param name="number">Of the connection whose responses these are; null: they are requests.</param>
+    /// <param name="number">The connection's number when relaying responses; null when relaying requests.</param>
     private async Task PumpAsync(Socket from, Socket to, int? number, CancellationToken stopToken)
     {
         var buffer = new byte[64 * 1024];

@@ -18,7 +18,7 @@ public sealed class SupportTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_wrong_password_is_rejected_by_the_methods_that_ask()
+    public async Task Password_methods_reject_a_wrong_password()
     {
         foreach (var user in (string[])[Users.Plain, Users.Md5, Users.Scram])
         {
@@ -32,10 +32,12 @@ public sealed class SupportTests(PostgresFixture postgres)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_pooler_relays_answers_its_console_and_stops(bool dcp)
+    public async Task A_pooler_serves_a_query_and_a_console_command_and_stops(bool usesDcp)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
-        await using var pooler = dcp ? await DcpProcess.StartAsync(config) : await PgBouncerProcess.StartAsync(config);
+        await using var pooler = usesDcp
+            ? await DcpProcess.StartAsync(config)
+            : await PgBouncerProcess.StartAsync(config);
         await using (var connection = await pooler.ConnectAsync())
             Assert.Equal("app", await connection.ScalarAsync("select current_database()::text"));
 
@@ -68,6 +70,6 @@ public sealed class SupportTests(PostgresFixture postgres)
 
         var result = await Tool.PgbenchAsync(["-n", "-S", "-c", "4", "-t", "25", .. target], password: Users.Password);
 
-        Assert.Equal(100, Tool.PgbenchTransactions(result.EnsureSuccess()));
+        Assert.Equal(100, Tool.ParsePgbenchTransactionCount(result.EnsureSuccess()));
     }
 }

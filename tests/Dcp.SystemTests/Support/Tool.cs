@@ -10,13 +10,13 @@ public static partial class Tool
 {
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(2);
 
-    /// <param name="limit">Time after which the program and its children are killed and the test fails; two minutes by
-    /// default.</param>
+    /// <param name="timeout">Time after which the program and its children are killed and the test fails; two minutes
+    /// by default.</param>
     /// <param name="environment">Added to this process' own.</param>
     public static async Task<ToolResult> RunAsync(
         string program,
         IEnumerable<string> arguments,
-        TimeSpan? limit = null,
+        TimeSpan? timeout = null,
         string input = "",
         IReadOnlyDictionary<string, string>? environment = null
     )
@@ -34,10 +34,10 @@ public static partial class Tool
         using var process = Process.Start(info) ?? throw new InvalidOperationException($"Could not start {command}");
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
-        await WriteAsync(process, input);
+        await WriteInputAsync(process, input);
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        stop.CancelAfter(limit ?? DefaultTimeout);
+        stop.CancelAfter(timeout ?? DefaultTimeout);
         try
         {
             await process.WaitForExitAsync(stop.Token);
@@ -46,7 +46,9 @@ public static partial class Tool
         {
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync(CancellationToken.None);
-            Assert.Fail($"{command} did not end within its {limit ?? DefaultTimeout}.\n{await error}\n{await output}");
+            Assert.Fail(
+                $"{command} did not end within its {timeout ?? DefaultTimeout}.\n{await error}\n{await output}"
+            );
         }
 
         return new ToolResult(command, process.ExitCode, await output, await error);
@@ -60,7 +62,7 @@ public static partial class Tool
     public static Task<ToolResult> PsqlAsync(
         string connection,
         string sql,
-        TimeSpan? limit = null,
+        TimeSpan? timeout = null,
         string password = ""
     ) =>
         RunAsync(
@@ -74,7 +76,7 @@ public static partial class Tool
                 "--set=ON_ERROR_STOP=1",
                 connection,
             ],
-            limit,
+            timeout,
             sql,
             new Dictionary<string, string> { ["PGPASSWORD"] = password, ["PGCONNECT_TIMEOUT"] = "60" }
         );
@@ -84,25 +86,25 @@ public static partial class Tool
     /// </summary>
     public static Task<ToolResult> PgbenchAsync(
         IEnumerable<string> arguments,
-        TimeSpan? limit = null,
+        TimeSpan? timeout = null,
         string password = ""
     ) =>
         RunAsync(
             Path.Combine(PostgresPrograms.FindDirectory(), "pgbench"),
             arguments,
-            limit,
+            timeout,
             environment: new Dictionary<string, string> { ["PGPASSWORD"] = password }
         );
 
     /// <summary>Transactions that a <c>pgbench</c> run did, from its report.</summary>
-    public static long PgbenchTransactions(ToolResult result)
+    public static long ParsePgbenchTransactionCount(ToolResult result)
     {
         var match = TransactionsRegex().Match(result.Output);
         Assert.True(match.Success, $"No count of transactions in:\n{result.Output}\n{result.Error}");
         return long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture);
     }
 
-    private static async Task WriteAsync(Process process, string input)
+    private static async Task WriteInputAsync(Process process, string input)
     {
         try
         {
@@ -111,7 +113,7 @@ public static partial class Tool
         }
         catch (IOException)
         {
-            // It ended without reading; its exit code tells.
+            // The program exited without reading its input. Its exit code shows why.
         }
     }
 

@@ -6,13 +6,13 @@ namespace Dcp.SystemTests.Takeover;
 /// <summary><c>dcp -R</c> with a real PgBouncer running: dcp continues with its clients.</summary>
 public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly SharedTempDirectory _shared = new();
-    private readonly CertificateFiles _files = new();
+    private readonly SharedTempDirectory _socketDirectory = new();
+    private readonly CertificateFiles _certificates = new();
 
     public void Dispose()
     {
-        _files.Dispose();
-        _shared.Dispose();
+        _certificates.Dispose();
+        _socketDirectory.Dispose();
     }
 
     [Theory]
@@ -21,19 +21,19 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     public async Task Every_client_of_a_PgBouncer_in_transaction_pooling_continues_with_dcp(string transport)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var pidFile = _shared["pooler.pid"];
+        var pidFile = _socketDirectory["pooler.pid"];
         var config = CreateSharedConfig(("default_pool_size", 2), ("pidfile", pidFile));
         await using var old = await PgBouncerProcess.StartAsync(config);
         await using var idle = await old.ConnectAsync(database);
-        await using NpgsqlConnection local = new(
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_shared.Path}"
+        await using NpgsqlConnection unixClient = new(
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_socketDirectory.Path}"
         );
-        await local.OpenAsync(TestContext.Current.CancellationToken);
+        await unixClient.OpenAsync(TestContext.Current.CancellationToken);
         await idle.ExecuteAsync("set timezone to 'Asia/Tokyo'");
-        Assert.Equal("1", await local.ScalarAsync("select 1"));
+        Assert.Equal("1", await unixClient.ScalarAsync("select 1"));
         await using var inTransaction = await old.ConnectAsync(database);
         await inTransaction.ExecuteAsync("begin");
-        var server = await inTransaction.ScalarAsync("select pg_backend_pid()");
+        var serverPid = await inTransaction.ScalarAsync("select pg_backend_pid()");
         await using var busy = await old.ConnectAsync(database);
         await using var direct = await postgres.ConnectAsync(database);
         await direct.ExecuteAsync("select pg_advisory_lock(1)");
@@ -43,7 +43,7 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         config.Settings["transport"] = transport;
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         await old.WaitForExitAsync();
-        Assert.Equal(server, await inTransaction.ScalarAsync("select pg_backend_pid()"));
+        Assert.Equal(serverPid, await inTransaction.ScalarAsync("select pg_backend_pid()"));
         await inTransaction.ExecuteAsync("commit");
         await direct.ExecuteAsync("select pg_advisory_unlock(1)");
         Assert.Equal("late", await response);
@@ -53,20 +53,20 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
 
         // Two servers are kept by clients, and the pool has room for two more all the same.
         await idle.ExecuteAsync("begin");
-        await local.ExecuteAsync("begin");
+        await unixClient.ExecuteAsync("begin");
         Assert.Equal("Asia/Tokyo", await idle.ScalarAsync("show timezone"));
-        Assert.NotEqual("Asia/Tokyo", await local.ScalarAsync("show timezone"));
+        Assert.NotEqual("Asia/Tokyo", await unixClient.ScalarAsync("show timezone"));
         await idle.ExecuteAsync("commit");
-        await local.ExecuteAsync("commit");
+        await unixClient.ExecuteAsync("commit");
         Assert.Equal("2", await busy.ScalarAsync("select 2"));
 
         await using var another = await successor.ConnectAsync(database);
         Assert.Equal("3", await another.ScalarAsync("select 3"));
-        await using NpgsqlConnection anotherLocal = new(
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_shared.Path}"
+        await using NpgsqlConnection anotherUnixClient = new(
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_socketDirectory.Path}"
         );
-        await anotherLocal.OpenAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("4", await anotherLocal.ScalarAsync("select 4"));
+        await anotherUnixClient.OpenAsync(TestContext.Current.CancellationToken);
+        Assert.Equal("4", await anotherUnixClient.ScalarAsync("select 4"));
         Assert.Equal($"{successor.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
 
         foreach (var client in (NpgsqlConnection[])[idle, inTransaction])
@@ -79,7 +79,7 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         await inTransaction.DisposeAsync();
         await busy.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
-        Assert.False(File.Exists(_shared[$".s.PGSQL.{old.Port}"]));
+        Assert.False(File.Exists(_socketDirectory[$".s.PGSQL.{old.Port}"]));
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     public async Task A_client_with_TLS_cannot_be_handed_over_and_nothing_changes()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (certificate, key) = _files.Issue("localhost");
+        var (certificate, key) = _certificates.Issue("localhost");
         var config = CreateSharedConfig(
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
@@ -134,7 +134,7 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     public async Task A_dcp_that_cannot_start_leaves_PgBouncer_and_its_clients_as_they_were()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var pidFile = _shared["pooler.pid"];
+        var pidFile = _socketDirectory["pooler.pid"];
         var config = CreateSharedConfig(("pidfile", pidFile));
         await using var old = await PgBouncerProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
@@ -157,5 +157,8 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     }
 
     private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), ("suspend_timeout", 60), .. extra]);
+        PoolerConfig.For(
+            postgres.Server,
+            [("unix_socket_dir", _socketDirectory.Path), ("suspend_timeout", 60), .. extra]
+        );
 }

@@ -9,9 +9,9 @@ namespace Dcp.SystemTests.Takeover;
 /// <summary>Cancel requests while clients are with one process or the other, or are being transferred.</summary>
 public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly SharedTempDirectory _shared = new();
+    private readonly SharedTempDirectory _socketDirectory = new();
 
-    public void Dispose() => _shared.Dispose();
+    public void Dispose() => _socketDirectory.Dispose();
 
     [Fact]
     public async Task A_query_can_be_cancelled_whichever_process_has_it()
@@ -21,14 +21,14 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         await using var old = await DcpProcess.StartAsync(config);
         await using var staying = await old.ConnectAsync(database);
         await using var transferred = await old.ConnectAsync(database);
-        await using NpgsqlCommand before = new("select pg_sleep(60)", staying);
-        var sleeping = before.ExecuteNonQueryAsync(CancellationToken.None);
+        await using NpgsqlCommand sleepBefore = new("select pg_sleep(60)", staying);
+        var sleepTask = sleepBefore.ExecuteNonQueryAsync(CancellationToken.None);
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync(database);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        before.Cancel();
-        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
+        sleepBefore.Cancel();
+        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal(
             PostgresErrorCodes.QueryCanceled,
             Assert.IsType<PostgresException>(canceled.InnerException).SqlState
@@ -37,8 +37,8 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
 
         foreach (var client in (NpgsqlConnection[])[staying, transferred])
         {
-            await using NpgsqlCommand after = new("select pg_sleep(60)", client);
-            await after.CancelSleepAsync(direct);
+            await using NpgsqlCommand sleepAfter = new("select pg_sleep(60)", client);
+            await sleepAfter.CancelSleepAsync(direct);
             Assert.Equal("1", await client.ScalarAsync("select 1"));
         }
 
@@ -53,10 +53,10 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("transport", transport));
         await using var old = await DcpProcess.StartAsync(config);
-        EndPoint socket = new UnixDomainSocketEndPoint(_shared[$".s.PGSQL.{old.Port}"]);
-        using var idle = await CancelKeyClient.LogInAsync(socket, database);
-        using var late = await CancelKeyClient.ConnectAsync(socket);
-        using var canceller = await CancelKeyClient.ConnectAsync(socket);
+        EndPoint endPoint = new UnixDomainSocketEndPoint(_socketDirectory[$".s.PGSQL.{old.Port}"]);
+        using var idle = await CancelKeyClient.LogInAsync(endPoint, database);
+        using var late = await CancelKeyClient.ConnectAsync(endPoint);
+        using var canceller = await CancelKeyClient.ConnectAsync(endPoint);
 
         // A client that is logging in stays, and therefore the process does as well.
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
@@ -90,7 +90,7 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         using var staying = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
         using var transferred = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
         Assert.Equal(36, transferred.KeyLength);
-        await SleepAsync(staying);
+        await StartSleepQueryAsync(staying);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         await staying.CancelAsync(endPoint);
@@ -98,13 +98,13 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         Assert.Equal("57014", staying.SqlState);
         Assert.Equal(0, await old.WaitForExitAsync());
 
-        await SleepAsync(transferred);
+        await StartSleepQueryAsync(transferred);
         await transferred.CancelAsync(endPoint);
         await transferred.ReadUntilReadyAsync();
         Assert.Equal("57014", transferred.SqlState);
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
 
-        async Task SleepAsync(CancelKeyClient client)
+        async Task StartSleepQueryAsync(CancelKeyClient client)
         {
             await client.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
             await using var direct = await postgres.ConnectAsync();
@@ -113,5 +113,5 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
     }
 
     private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), .. extra]);
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _socketDirectory.Path), .. extra]);
 }

@@ -7,13 +7,13 @@ namespace Dcp.SystemTests.Takeover;
 public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
 {
     private const int Restarts = 10;
-    private readonly SharedTempDirectory _shared = new();
+    private readonly SharedTempDirectory _socketDirectory = new();
     private readonly CancellationTokenSource _stop = new();
 
     public void Dispose()
     {
         _stop.Dispose();
-        _shared.Dispose();
+        _socketDirectory.Dispose();
     }
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
             ("pool_mode", mode),
             ("transport", transport),
             ("default_pool_size", mode == "session" ? 20 : 4),
-            ("unix_socket_dir", _shared.Path)
+            ("unix_socket_dir", _socketDirectory.Path)
         );
         var pooler = await DcpProcess.StartAsync(config);
         try
@@ -51,7 +51,7 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
             var port = pooler.Port;
             Task<int>[] work =
             [
-                .. working.Select((client, i) => Task.Run(() => WorkAsync(client, i))),
+                .. working.Select((client, i) => Task.Run(() => RunTransactionsAsync(client, i))),
                 Task.Run(() => ChurnConnectionsAsync(port, database)),
             ];
 
@@ -65,9 +65,9 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
             }
 
             await _stop.CancelAsync();
-            var done = await Task.WhenAll(work);
-            Assert.All(done, count => Assert.True(count > 0));
-            Assert.Equal($"{done[..^1].Sum()}", await idle[0].ScalarAsync("select count(*) from t"));
+            var completedCounts = await Task.WhenAll(work);
+            Assert.All(completedCounts, count => Assert.True(count > 0));
+            Assert.Equal($"{completedCounts[..^1].Sum()}", await idle[0].ScalarAsync("select count(*) from t"));
             for (var i = 0; i < idle.Count; i++)
                 Assert.Equal($"rests {i}", await idle[i].ScalarAsync("show application_name"));
             foreach (var client in working.Concat(idle))
@@ -80,7 +80,7 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
     }
 
     /// <summary>Transactions of several steps, by prepared statements, over one connection to the end.</summary>
-    private async Task<int> WorkAsync(NpgsqlConnection client, int number)
+    private async Task<int> RunTransactionsAsync(NpgsqlConnection client, int number)
     {
         await using NpgsqlCommand insert = new("insert into t values ($1, $2)", client)
         {

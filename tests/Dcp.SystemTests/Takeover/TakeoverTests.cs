@@ -10,20 +10,20 @@ namespace Dcp.SystemTests.Takeover;
 /// </summary>
 public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly SharedTempDirectory _shared = new();
-    private readonly CertificateFiles _files = new();
+    private readonly SharedTempDirectory _socketDirectory = new();
+    private readonly CertificateFiles _certificates = new();
 
     public void Dispose()
     {
-        _files.Dispose();
-        _shared.Dispose();
+        _certificates.Dispose();
+        _socketDirectory.Dispose();
     }
 
     [Fact]
     public async Task Encrypted_clients_are_transferred_with_their_TLS_state()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (certificate, key) = _files.Issue("localhost");
+        var (certificate, key) = _certificates.Issue("localhost");
         var config = CreateSharedConfig(
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
@@ -37,14 +37,14 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await using NpgsqlConnection busy = new(connectionString);
         await busy.OpenAsync(TestContext.Current.CancellationToken);
         await busy.ExecuteAsync("create temp table mine as select 1 as one");
-        var server = await busy.ScalarAsync("select pg_backend_pid()");
+        var serverPid = await busy.ScalarAsync("select pg_backend_pid()");
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         Assert.Equal(0, await old.WaitForExitAsync());
         await successor.WaitForLogAsync("takeover is complete: 2 clients");
         Assert.Equal("1", await idle.ScalarAsync("select 1"));
         Assert.Equal("1", await busy.ScalarAsync("select one from mine"));
-        Assert.Equal(server, await busy.ScalarAsync("select pg_backend_pid()"));
+        Assert.Equal(serverPid, await busy.ScalarAsync("select pg_backend_pid()"));
         Assert.Equal("100000", await busy.ScalarAsync("select length(repeat('x', 100000))"));
         Assert.Contains(
             "TLSv1.3/TLS_AES_256_GCM_SHA384",
@@ -59,10 +59,10 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         var config = CreateSharedConfig(("accept_proxy_from", "127.0.0.1"), ("application_name_add_host", 1));
         await using var old = await DcpProcess.StartAsync(config);
         var port = Ports.Reserve();
-        var front = PoolerConfig.For(postgres.Server);
-        front.ExtraSections =
+        var balancerConfig = PoolerConfig.For(postgres.Server);
+        balancerConfig.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{port}\nserver dcp = 127.0.0.1:{old.Port} send_proxy_v2\n";
-        await using var balancer = await DcpProcess.StartAsync(front);
+        await using var balancer = await DcpProcess.StartAsync(balancerConfig);
         await using var client = await Connections.OpenAsync(port, "app", Users.Trust);
         var name = (await client.ScalarAsync("show application_name"))!;
         var address = name[(name.LastIndexOf(' ') + 1)..].Replace(':', '|');
@@ -70,7 +70,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         Assert.Equal(0, await old.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
-        var console = $"host={_shared.Path} port={old.Port} dbname=pgbouncer user={Users.Admin}";
+        var console = $"host={_socketDirectory.Path} port={old.Port} dbname=pgbouncer user={Users.Admin}";
         Assert.Contains(
             $"|{address}|",
             (await Tool.PsqlAsync(console, "SHOW CLIENTS", password: Users.Password)).EnsureSuccess().Output,
@@ -82,7 +82,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task Clients_with_an_older_TLS_stay_with_the_old_process_until_they_leave()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (certificate, key) = _files.Issue("localhost");
+        var (certificate, key) = _certificates.Issue("localhost");
         var config = CreateSharedConfig(
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
@@ -120,10 +120,10 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await using var old = await DcpProcess.StartAsync(config);
         LogicalReplicationConnection replication = new(Connections.GetConnectionString(old.Port, "app", Users.Admin));
         await replication.Open(TestContext.Current.CancellationToken);
-        var system = (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId;
+        var systemId = (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId;
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(system, (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId);
+        Assert.Equal(systemId, (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId);
         Assert.False(old.HasExited);
 
         await replication.DisposeAsync();
@@ -152,7 +152,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
             await listener.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}"), notifications);
 
-        // Who listens to nothing any more goes over as well.
+        // A client that has stopped listening is transferred too.
         Assert.False(old.HasExited);
         await listener.ExecuteAsync("unlisten *");
         Assert.Equal("1", await listener.ScalarAsync("select 1"));
@@ -172,7 +172,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         // The Unix socket comes after TCP, for which the start waits.
         await old.WaitForLogAsync("process up");
         var connectionString =
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_shared.Path}";
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_socketDirectory.Path}";
         await using NpgsqlConnection client = new(connectionString);
         await client.OpenAsync(TestContext.Current.CancellationToken);
 
@@ -187,7 +187,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await another.DisposeAsync();
         await client.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
-        Assert.False(File.Exists(_shared[$".s.PGSQL.{old.Port}"]));
+        Assert.False(File.Exists(_socketDirectory[$".s.PGSQL.{old.Port}"]));
     }
 
     [Fact]
@@ -198,10 +198,10 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         await client.ExecuteAsync("begin");
-        var server = await client.ScalarAsync("select pg_backend_pid()");
+        var serverPid = await client.ScalarAsync("select pg_backend_pid()");
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(server, await client.ScalarAsync("select pg_backend_pid()"));
+        Assert.Equal(serverPid, await client.ScalarAsync("select pg_backend_pid()"));
         Assert.False(old.HasExited);
         await client.ExecuteAsync("commit");
         Assert.Equal(0, await old.WaitForExitAsync());
@@ -213,31 +213,31 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task The_web_page_is_transferred_and_clients_of_a_frontend_stay()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (web, front) = (Ports.Reserve(), Ports.Reserve());
+        var (webPort, frontendPort) = (Ports.Reserve(), Ports.Reserve());
         var config = CreateSharedConfig();
         config.ExtraSections = $"""
             [frontend in]
-            bind = 127.0.0.1:{front}
+            bind = 127.0.0.1:{frontendPort}
             server here = 127.0.0.1:{postgres.Port}
             [web]
-            listen = 127.0.0.1:{web}
+            listen = 127.0.0.1:{webPort}
             """;
         await using var old = await DcpProcess.StartAsync(config);
         await old.WaitForLogAsync("(web)");
-        var passed = await Connections.OpenAsync(front, database, Users.Trust);
+        var frontendClient = await Connections.OpenAsync(frontendPort, database, Users.Trust);
         await using var pooled = await old.ConnectAsync(database);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         // The old process hands this client over after it has stopped accepting new ones.
         await old.WaitForLogAsync("closing because: taken over by another process");
-        await WaitForPageAsync(web);
-        Assert.Equal("1", await passed.ScalarAsync("select 1"));
-        await using var another = await Connections.OpenAsync(front, database, Users.Trust);
+        await WaitForPageAsync(webPort);
+        Assert.Equal("1", await frontendClient.ScalarAsync("select 1"));
+        await using var another = await Connections.OpenAsync(frontendPort, database, Users.Trust);
         Assert.Equal("2", await another.ScalarAsync("select 2"));
         Assert.Contains("in|", (await successor.ConsoleAsync("SHOW FRONTENDS")).Output, StringComparison.Ordinal);
         Assert.False(old.HasExited);
 
-        await passed.DisposeAsync();
+        await frontendClient.DisposeAsync();
         Assert.Equal(0, await old.WaitForExitAsync());
     }
 
@@ -247,16 +247,18 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task A_successor_that_cannot_start_changes_nothing(string transport)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (web, taken) = (Ports.Reserve(), postgres.Port);
+        var (webPort, takenPort) = (Ports.Reserve(), postgres.Port);
         var config = CreateSharedConfig(("transport", transport));
-        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}\n";
+        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}\n";
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
-        var bad = CreateSharedConfig(("transport", transport));
-        bad.ExtraSections =
-            $"[frontend in]\nbind = 127.0.0.1:{taken}\nserver here = 127.0.0.1:{postgres.Port}\n{config.ExtraSections}";
+        var badConfig = CreateSharedConfig(("transport", transport));
+        badConfig.ExtraSections =
+            $"[frontend in]\nbind = 127.0.0.1:{takenPort}\nserver here = 127.0.0.1:{postgres.Port}\n{config.ExtraSections}";
 
-        await using (var failing = await DcpProcess.StartWithCommandAsync(bad, command => [.. command, "-R"], old.Port))
+        await using (
+            var failing = await DcpProcess.StartWithCommandAsync(badConfig, command => [.. command, "-R"], old.Port)
+        )
         {
             Assert.NotEqual(0, await failing.WaitForExitAsync());
             Assert.Contains("cannot listen on", failing.Log, StringComparison.Ordinal);
@@ -265,7 +267,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await old.WaitForLogAsync("the process that requested the takeover has disconnected; nothing has changed");
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         await using var another = await old.ConnectAsync(database);
-        await WaitForPageAsync(web);
+        await WaitForPageAsync(webPort);
 
         // And one that can start takes over after all.
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
@@ -288,7 +290,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task The_successor_owns_the_pidfile_until_it_exits()
     {
-        var file = _shared["pooler.pid"];
+        var file = _socketDirectory["pooler.pid"];
         var config = CreateSharedConfig(("pidfile", file));
         await using var old = await DcpProcess.StartAsync(config);
         Assert.Equal($"{old.Pid}\n", await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
@@ -301,7 +303,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task State_that_follows_its_client_follows_it_to_the_next_process()
+    public async Task Tracked_session_state_survives_a_takeover()
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("transaction_state", "follow"), ("default_pool_size", 1));
@@ -410,5 +412,5 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), .. extra]);
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _socketDirectory.Path), .. extra]);
 }

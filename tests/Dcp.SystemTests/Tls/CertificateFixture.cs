@@ -6,7 +6,7 @@ using Dcp.Workload.Database;
 namespace Dcp.SystemTests.Tls;
 
 /// <summary>
-/// The guide's site: the certificates that its commands make, and a PostgreSQL that lets in who shows one. It stands
+/// The setup of docs/tls.md: the certificates that its commands create, and a PostgreSQL that requires one. It stands
 /// for CockroachDB with
 /// <c>cert</c>: same files and names and the same TLS, another program behind.
 /// </summary>
@@ -14,12 +14,12 @@ public sealed class CertificateFixture : IAsyncLifetime
 {
     /// <summary>The guide's addresses, and what stands for them here.</summary>
     public const string Vip = "127.0.0.2";
-    public const string Database = "127.0.0.1";
+    public const string DatabaseAddress = "127.0.0.1";
 
     /// <summary>Another address of the database, which is not in its certificate.</summary>
-    public const string WrongDatabase = "127.0.0.3";
+    public const string WrongDatabaseAddress = "127.0.0.3";
 
-    /// <summary>Each has a role in the database; what certificate they have is in their names.</summary>
+    /// <summary>The database's roles. Most names describe the state of that user's certificate.</summary>
     public static IReadOnlyList<string> Roles { get; } =
     [
         "alice",
@@ -42,7 +42,7 @@ public sealed class CertificateFixture : IAsyncLifetime
 
     public PostgresServer Server { get; private set; } = null!;
 
-    public string Authority => GetPath("ca.crt");
+    public string AuthorityPath => GetPath("ca.crt");
 
     /// <summary>The database's certificate.</summary>
     public X509Certificate2 NodeCertificate =>
@@ -61,7 +61,7 @@ public sealed class CertificateFixture : IAsyncLifetime
         File.SetUnixFileMode(_directory, (UnixFileMode)0b111_101_101);
         var script = CertificateGuide
             .GetBlock("sh")
-            .Replace("10.0.0.11", Database, StringComparison.Ordinal)
+            .Replace("10.0.0.11", DatabaseAddress, StringComparison.Ordinal)
             .Replace("10.0.0.250", Vip, StringComparison.Ordinal);
         (
             await Tool.RunAsync(
@@ -78,7 +78,7 @@ public sealed class CertificateFixture : IAsyncLifetime
         );
         using var foreignAuthority = CreateAuthority();
         await File.WriteAllTextAsync(GetPath("elsewhere.crt"), foreignAuthority.ExportCertificatePem());
-        Issue("expired", to: DateTimeOffset.UtcNow.AddMinutes(-1));
+        Issue("expired", expiresAt: DateTimeOffset.UtcNow.AddMinutes(-1));
         Issue("foreign", authority: foreignAuthority);
         Issue("other", subject: "bob");
         foreach (var user in (string[])["openkey", "closedkey", "leaver", "renewed"])
@@ -101,14 +101,14 @@ public sealed class CertificateFixture : IAsyncLifetime
         Directory.Delete(_directory, recursive: true);
     }
 
-    /// <summary>dcp as the guide sets it up. Users but alice log in by password.</summary>
-    public PoolerConfig Configure(params (string Name, object Value)[] settings)
+    /// <summary>dcp as the guide sets it up. All users except alice log in with a password.</summary>
+    public PoolerConfig CreateConfig(params (string Name, object Value)[] settings)
     {
         var config = PoolerConfig.For(Server);
         config.Databases.Clear();
         foreach (var (name, value) in CertificateGuide.GetSection("databases"))
             config.Databases[name] = value
-                .Replace("db1.example", Database, StringComparison.Ordinal)
+                .Replace("db1.example", DatabaseAddress, StringComparison.Ordinal)
                 .Replace("5432", $"{Server.Port}", StringComparison.Ordinal);
         foreach (
             var (name, value) in CertificateGuide
@@ -127,11 +127,11 @@ public sealed class CertificateFixture : IAsyncLifetime
     public void Issue(
         string user,
         string? subject = null,
-        DateTimeOffset? to = null,
+        DateTimeOffset? expiresAt = null,
         X509Certificate2? authority = null
     )
     {
-        using var key = CertificateFiles.SharedKey();
+        using var key = CertificateFiles.LoadSharedKey();
         CertificateRequest request = new(
             $"CN={subject ?? user}, O=Cockroach",
             key,
@@ -139,7 +139,7 @@ public sealed class CertificateFixture : IAsyncLifetime
             RSASignaturePadding.Pkcs1
         );
         var issuer = authority ?? _authority;
-        var end = to ?? DateTimeOffset.UtcNow.AddHours(12);
+        var end = expiresAt ?? DateTimeOffset.UtcNow.AddHours(12);
         using var certificate = request.Create(
             issuer.SubjectName,
             X509SignatureGenerator.CreateForRSA(issuer.GetRSAPrivateKey()!, RSASignaturePadding.Pkcs1),
@@ -152,7 +152,7 @@ public sealed class CertificateFixture : IAsyncLifetime
         File.SetUnixFileMode(GetPath($"client.{user}.key"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 
-    /// <summary>Gives all files to who runs dcp and the database.</summary>
+    /// <summary>Gives all files to the account that runs dcp and the database.</summary>
     public async Task ChangeOwnerAsync()
     {
         if (_account is { } account)
@@ -160,7 +160,7 @@ public sealed class CertificateFixture : IAsyncLifetime
     }
 
     /// <summary>Runs a query as a client that verifies the server's certificate, at the floating address.</summary>
-    /// <param name="extra">Further conninfo, which wins.</param>
+    /// <param name="extra">Further conninfo parameters, which override the defaults.</param>
     public Task<ToolResult> QueryAsync(PoolerProcess pooler, string user, string sql, string extra = "")
     {
         var certificateOptions =
@@ -168,7 +168,7 @@ public sealed class CertificateFixture : IAsyncLifetime
                 ? $"sslcert={GetPath("client.alice.crt")} sslkey={GetPath("client.alice.key")}"
                 : "sslcert=none";
         return Tool.PsqlAsync(
-            $"host={Vip} port={pooler.Port} dbname=app user={user} sslmode=verify-full sslrootcert={Authority} {certificateOptions} {extra}",
+            $"host={Vip} port={pooler.Port} dbname=app user={user} sslmode=verify-full sslrootcert={AuthorityPath} {certificateOptions} {extra}",
             sql,
             password: user == "alice" ? "" : Users.Password
         );
@@ -195,11 +195,11 @@ public sealed class CertificateFixture : IAsyncLifetime
                 ],
                 Settings = new Dictionary<string, string>
                 {
-                    ["listen_addresses"] = $"{Database},{WrongDatabase}",
+                    ["listen_addresses"] = $"{DatabaseAddress},{WrongDatabaseAddress}",
                     ["ssl"] = "on",
                     ["ssl_cert_file"] = Path.Combine(_directory, "node1", "node.crt"),
                     ["ssl_key_file"] = Path.Combine(_directory, "node1", "node.key"),
-                    ["ssl_ca_file"] = Authority,
+                    ["ssl_ca_file"] = AuthorityPath,
                 },
             }
         );

@@ -9,10 +9,10 @@ internal static class CertificateGuide
     private static readonly string s_text = File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", "tls.md"));
 
     /// <summary>The first block of that kind that one machine can run.</summary>
-    public static string GetBlock(string kind) =>
+    public static string GetBlock(string language) =>
         Sample
             .Parse("tls.md", s_text[s_text.IndexOf("## Certificate authentication", StringComparison.Ordinal)..])
-            .First(sample => sample.Language == kind && sample.SkipReason is null)
+            .First(sample => sample.Language == language && sample.SkipReason is null)
             .Text;
 
     /// <summary>The settings of a section in the guide's configuration file.</summary>
@@ -22,8 +22,8 @@ internal static class CertificateGuide
         var lines = block[(block.IndexOf($"[{name}]\n", StringComparison.Ordinal) + name.Length + 3)..].Split('\n');
         foreach (var line in lines.TakeWhile(line => !line.StartsWith('[')).Where(line => line.Length > 0))
         {
-            var equals = line.IndexOf('=', StringComparison.Ordinal);
-            yield return (line[..equals].Trim(), line[(equals + 1)..].Trim());
+            var equalsIndex = line.IndexOf('=', StringComparison.Ordinal);
+            yield return (line[..equalsIndex].Trim(), line[(equalsIndex + 1)..].Trim());
         }
     }
 }

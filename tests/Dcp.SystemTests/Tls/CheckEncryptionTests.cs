@@ -31,7 +31,7 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
         Assert.Matches("error: .*: TLS: ", await CheckWithAsync("127.0.0.1", "verify-ca", others));
 
         Task<string> CheckWithAsync(string host, string mode, CertificateFiles trusted) =>
-            RunCheckAsync(server, host, ("server_tls_sslmode", mode), ("server_tls_ca_file", trusted.Authority));
+            RunCheckAsync(server, host, ("server_tls_sslmode", mode), ("server_tls_ca_file", trusted.AuthorityPath));
     }
 
     private static async Task<string> RunCheckAsync(

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Tls;
 
-/// <summary>A PostgreSQL that asks of each database whether it is reached with TLS.</summary>
+/// <summary>A PostgreSQL with one database that requires TLS, one that forbids it, and one that allows both.</summary>
 public sealed class EncryptionFixture : IAsyncLifetime
 {
     private readonly CertificateFiles _files = new();
@@ -65,7 +65,7 @@ public sealed class EncryptionTests(EncryptionFixture fixture) : IClassFixture<E
         if (direct.Output.Length == 0)
             return;
 
-        // A cancel request finds its way too.
+        // A cancel request reaches the server in this mode too.
         await using var client = await pooler.ConnectAsync(database);
         await using var watcher = await fixture.Server.ConnectAsync(database, Users.Admin);
         await using NpgsqlCommand sleep = new("select pg_sleep(100)", client);

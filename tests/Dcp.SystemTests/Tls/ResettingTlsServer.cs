@@ -15,12 +15,12 @@ internal sealed class ResettingTlsServer : IDisposable
 {
     private readonly X509Certificate2 _certificate;
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-    private int _connections;
+    private int _acceptedCount;
 
     public ResettingTlsServer(X509Certificate2 certificate, int connectionCount)
     {
         _certificate = certificate;
-        _listener.Bind(new IPEndPoint(IPAddress.Parse(CertificateFixture.Database), Ports.Reserve()));
+        _listener.Bind(new IPEndPoint(IPAddress.Parse(CertificateFixture.DatabaseAddress), Ports.Reserve()));
         _listener.Listen();
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
         _ = RunAsync(connectionCount);
@@ -28,7 +28,7 @@ internal sealed class ResettingTlsServer : IDisposable
 
     public int Port { get; }
 
-    public int Connections => Volatile.Read(ref _connections);
+    public int AcceptedCount => Volatile.Read(ref _acceptedCount);
 
     public void Dispose()
     {
@@ -45,7 +45,7 @@ internal sealed class ResettingTlsServer : IDisposable
                 using var socket = await _listener.AcceptAsync();
                 if (connectionCount == 1)
                     _listener.Close();
-                Interlocked.Increment(ref _connections);
+                Interlocked.Increment(ref _acceptedCount);
                 await ServeAsync(socket);
             }
         }

@@ -5,7 +5,7 @@ namespace Dcp.SystemTests.Tls;
 /// <summary>Clients that come back with the ticket of their last TLS session, as drivers of .NET and Java do.</summary>
 public sealed class ResumptionTests(PostgresFixture postgres)
 {
-    private const string Terminate = "X\0\0\0\u0004";
+    private const string TerminateMessage = "X\0\0\0\u0004";
 
     [Theory]
     [InlineData(false, "Reused, TLSv1.3")]
@@ -23,22 +23,30 @@ public sealed class ResumptionTests(PostgresFixture postgres)
                 ("client_tls_sslmode", "require"),
                 ("client_tls_cert_file", certificate),
                 ("client_tls_key_file", key),
-                ("client_tls_ca_file", requestsCertificate ? files.Authority : "")
+                ("client_tls_ca_file", requestsCertificate ? files.AuthorityPath : "")
             )
         );
-        var session = Path.Combine(Path.GetDirectoryName(certificate)!, "session");
-        string[] connect = ["s_client", "-starttls", "postgres", "-connect", $"127.0.0.1:{pooler.Port}", "-ign_eof"];
-        var login = Startup($"user\0{Users.Trust}\0database\0app\0\0") + Terminate;
+        var sessionFile = Path.Combine(Path.GetDirectoryName(certificate)!, "session");
+        string[] connectArguments =
+        [
+            "s_client",
+            "-starttls",
+            "postgres",
+            "-connect",
+            $"127.0.0.1:{pooler.Port}",
+            "-ign_eof",
+        ];
+        var login = FormatStartupPacket($"user\0{Users.Trust}\0database\0app\0\0") + TerminateMessage;
 
-        var first = await Tool.RunAsync("openssl", [.. connect, "-sess_out", session], input: login);
-        string[] ticket = File.Exists(session) ? ["-sess_in", session] : [];
-        var second = await Tool.RunAsync("openssl", [.. connect, .. ticket], input: login);
+        var first = await Tool.RunAsync("openssl", [.. connectArguments, "-sess_out", sessionFile], input: login);
+        string[] ticketArguments = File.Exists(sessionFile) ? ["-sess_in", sessionFile] : [];
+        var second = await Tool.RunAsync("openssl", [.. connectArguments, .. ticketArguments], input: login);
 
         Assert.Contains("New, TLSv1.3", first.Output, StringComparison.Ordinal);
         Assert.Contains(expected, second.Output, StringComparison.Ordinal);
         Assert.Contains("server_version", second.Output, StringComparison.Ordinal);
     }
 
-    private static string Startup(string parameters) =>
+    private static string FormatStartupPacket(string parameters) =>
         $"\0\0\0{(char)(parameters.Length + 8)}\0\u0003\0\0{parameters}";
 }

@@ -3,21 +3,23 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Tls;
 
-/// <summary>Certificates on both sides of dcp, and each user's own towards the database.</summary>
+/// <summary>
+/// Certificates on both sides of dcp, with a separate client certificate for each user's server connections.
+/// </summary>
 public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixture<CertificateFixture>
 {
-    private const string WhoAmI = "select current_user, client_dn from pg_stat_ssl where pid = pg_backend_pid()";
+    private const string WhoAmISql = "select current_user, client_dn from pg_stat_ssl where pid = pg_backend_pid()";
 
     [Theory]
     [InlineData("alice")]
     [InlineData("bob")]
     public async Task Each_user_reaches_the_database_by_a_certificate_of_its_own(string user)
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
 
         Assert.Equal(
             $"{user}|/O=Cockroach/CN={user}",
-            (await fixture.QueryAsync(pooler, user, WhoAmI)).EnsureSuccess().Output.Trim()
+            (await fixture.QueryAsync(pooler, user, WhoAmISql)).EnsureSuccess().Output.Trim()
         );
     }
 
@@ -34,7 +36,7 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     [InlineData("..alice", "the user name is not valid in a file name: allowed characters are up to 63 ASCII letters")]
     public async Task A_broken_certificate_affects_only_its_user(string user, string expected)
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
 
         var rejected = await fixture.QueryAsync(pooler, user, "select 1");
 
@@ -51,9 +53,9 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     /// complete for dcp by then. Other clients must not be affected.
     /// </summary>
     [Fact]
-    public async Task A_certificate_that_the_database_does_not_take_is_no_failure_of_the_host()
+    public async Task A_rejected_client_certificate_does_not_count_as_a_host_failure()
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
         for (var i = 0; i < 20; i++)
         {
             var rejected = await fixture.QueryAsync(pooler, "foreign", "select 1");
@@ -64,7 +66,7 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
             );
         }
 
-        Assert.Equal("0", await ConnectErrorsAsync(pooler));
+        Assert.Equal("0", await GetConnectErrorCountAsync(pooler));
         Assert.Equal("1", (await fixture.QueryAsync(pooler, "alice", "select 1")).EnsureSuccess().Output.Trim());
     }
 
@@ -79,8 +81,8 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
             (await fixture.QueryAsync(pooler, "bob", "select 1")).Error,
             StringComparison.Ordinal
         );
-        Assert.Equal(2, database.Connections);
-        Assert.Equal("0", await ConnectErrorsAsync(pooler));
+        Assert.Equal(2, database.AcceptedCount);
+        Assert.Equal("0", await GetConnectErrorCountAsync(pooler));
     }
 
     [Fact]
@@ -94,20 +96,20 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
             (await fixture.QueryAsync(pooler, "bob", "select 1")).Error,
             StringComparison.Ordinal
         );
-        await Eventually.MatchAsync(() => ConnectErrorsAsync(pooler), errors => errors != "0", seconds: 30);
+        await Eventually.MatchAsync(() => GetConnectErrorCountAsync(pooler), errors => errors != "0", seconds: 30);
     }
 
     private Task<PoolerProcess> StartInFrontOfAsync(ResettingTlsServer database)
     {
-        var config = fixture.Configure(("query_wait_timeout", 120));
-        config.Databases["app"] = $"host={CertificateFixture.Database} port={database.Port}";
+        var config = fixture.CreateConfig(("query_wait_timeout", 120));
+        config.Databases["app"] = $"host={CertificateFixture.DatabaseAddress} port={database.Port}";
         return DcpProcess.StartAsync(config);
     }
 
     [Fact]
     public async Task A_certificate_that_comes_later_is_taken_at_the_next_reload()
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
         Assert.NotEqual(0, (await fixture.QueryAsync(pooler, "late", "select 1")).ExitCode);
         fixture.Issue("late");
         await fixture.ChangeOwnerAsync();
@@ -115,29 +117,29 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
 
         Assert.Equal(
             "late|/O=Cockroach/CN=late",
-            (await fixture.QueryAsync(pooler, "late", WhoAmI)).EnsureSuccess().Output.Trim()
+            (await fixture.QueryAsync(pooler, "late", WhoAmISql)).EnsureSuccess().Output.Trim()
         );
     }
 
     [Fact]
     public async Task A_renewed_certificate_is_shown_by_the_servers_after_a_reload()
     {
-        const string serial = "select client_serial from pg_stat_ssl where pid = pg_backend_pid()";
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure(("default_pool_size", 1)));
-        var before = (await fixture.QueryAsync(pooler, "renewed", serial)).EnsureSuccess().Output;
+        const string serialSql = "select client_serial from pg_stat_ssl where pid = pg_backend_pid()";
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig(("default_pool_size", 1)));
+        var before = (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output;
         fixture.Issue("renewed");
         await fixture.ChangeOwnerAsync();
         await ReloadAsync(pooler);
-        Assert.Equal(before, (await fixture.QueryAsync(pooler, "renewed", serial)).EnsureSuccess().Output);
+        Assert.Equal(before, (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output);
         await ConsoleAsync(pooler, "RECONNECT");
 
-        Assert.NotEqual(before, (await fixture.QueryAsync(pooler, "renewed", serial)).EnsureSuccess().Output);
+        Assert.NotEqual(before, (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output);
     }
 
     [Fact]
     public async Task A_user_without_LOGIN_gets_the_error_of_the_database()
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
         (await fixture.QueryAsync(pooler, "leaver", "select 1")).EnsureSuccess();
         await using (var connection = await fixture.Server.ConnectAsync("postgres", Users.Admin))
             await connection.ExecuteAsync("alter role leaver nologin");
@@ -154,13 +156,13 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     [Fact]
     public async Task A_forced_user_has_its_own_certificate_and_not_the_clients()
     {
-        var config = fixture.Configure();
+        var config = fixture.CreateConfig();
         config.Databases["app"] += " user=bob";
         await using var pooler = await DcpProcess.StartAsync(config);
 
         Assert.Equal(
             "bob|/O=Cockroach/CN=bob",
-            (await fixture.QueryAsync(pooler, "alice", WhoAmI)).EnsureSuccess().Output.Trim()
+            (await fixture.QueryAsync(pooler, "alice", WhoAmISql)).EnsureSuccess().Output.Trim()
         );
     }
 
@@ -172,11 +174,15 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
         string expected
     )
     {
-        var config = fixture.Configure();
+        var config = fixture.CreateConfig();
         if (wrong == "host")
             config.Databases["app"] = config
                 .Databases["app"]
-                .Replace(CertificateFixture.Database, CertificateFixture.WrongDatabase, StringComparison.Ordinal);
+                .Replace(
+                    CertificateFixture.DatabaseAddress,
+                    CertificateFixture.WrongDatabaseAddress,
+                    StringComparison.Ordinal
+                );
         else
             config.Settings["server_tls_ca_file"] = fixture.GetPath("elsewhere.crt");
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -192,7 +198,7 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     [Fact]
     public async Task Client_and_pooler_verify_each_other_s_certificates()
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
 
         Assert.Contains(
             "certificate authentication failed",
@@ -208,11 +214,13 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
         await pooler.WaitForLogAsync("TLS client certificate required");
         await pooler.WaitForLogAsync("TLS certificate name mismatch");
 
-        var foreign = $"sslcert={fixture.GetPath("client.foreign.crt")} sslkey={fixture.GetPath("client.foreign.key")}";
-        Assert.NotEqual(0, (await fixture.QueryAsync(pooler, "bob", "select 1", foreign)).ExitCode);
+        var foreignOptions =
+            $"sslcert={fixture.GetPath("client.foreign.crt")} sslkey={fixture.GetPath("client.foreign.key")}";
+        Assert.NotEqual(0, (await fixture.QueryAsync(pooler, "bob", "select 1", foreignOptions)).ExitCode);
         await pooler.WaitForLogAsync("the certificate (CN=foreign, O=Cockroach) is not trusted");
-        var stale = $"sslcert={fixture.GetPath("client.expired.crt")} sslkey={fixture.GetPath("client.expired.key")}";
-        Assert.NotEqual(0, (await fixture.QueryAsync(pooler, "bob", "select 1", stale)).ExitCode);
+        var expiredOptions =
+            $"sslcert={fixture.GetPath("client.expired.crt")} sslkey={fixture.GetPath("client.expired.key")}";
+        Assert.NotEqual(0, (await fixture.QueryAsync(pooler, "bob", "select 1", expiredOptions)).ExitCode);
         await pooler.WaitForLogAsync("the certificate (CN=expired, O=Cockroach) is not trusted");
 
         Assert.Contains(
@@ -232,9 +240,9 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     [Fact]
     public async Task A_query_is_canceled_over_a_connection_with_the_users_certificate()
     {
-        await using var pooler = await DcpProcess.StartAsync(fixture.Configure());
+        await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
         await using NpgsqlConnection client = new(
-            $"Host={CertificateFixture.Vip};Port={pooler.Port};Database=app;Username=bob;Password={Users.Password};SSL Mode=VerifyFull;Root Certificate={fixture.Authority};Pooling=false;Timeout=60;Command Timeout=90;Cancellation Timeout=30000"
+            $"Host={CertificateFixture.Vip};Port={pooler.Port};Database=app;Username=bob;Password={Users.Password};SSL Mode=VerifyFull;Root Certificate={fixture.AuthorityPath};Pooling=false;Timeout=60;Command Timeout=90;Cancellation Timeout=30000"
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
         await using NpgsqlCommand sleep = new("select pg_sleep(60)", client);
@@ -270,6 +278,6 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
             .Output;
 
     /// <summary>Attempts to reach the one target that failed, as SHOW TARGETS counts them.</summary>
-    private static async Task<string> ConnectErrorsAsync(PoolerProcess pooler) =>
+    private static async Task<string> GetConnectErrorCountAsync(PoolerProcess pooler) =>
         (await ConsoleAsync(pooler, "SHOW TARGETS")).Split('|')[14];
 }

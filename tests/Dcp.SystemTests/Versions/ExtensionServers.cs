@@ -47,8 +47,8 @@ public sealed class ExtensionServers : IAsyncDisposable
 
     public Task<PostgresServer> GetAsync(int version)
     {
-        var programs = PostgresVersions.GetProgramDirectory(version);
-        return _servers.GetOrAdd(version, _ => new(() => StartAsync(programs))).Value;
+        var programDirectory = PostgresVersions.GetProgramDirectory(version);
+        return _servers.GetOrAdd(version, _ => new(() => StartAsync(programDirectory))).Value;
     }
 
     public async ValueTask DisposeAsync()
@@ -57,12 +57,12 @@ public sealed class ExtensionServers : IAsyncDisposable
             await (await server.Value).DisposeAsync();
     }
 
-    private static async Task<PostgresServer> StartAsync(string programs)
+    private static async Task<PostgresServer> StartAsync(string programDirectory)
     {
         var server = await PostgresServer.StartAsync(
             new PostgresOptions
             {
-                Programs = programs,
+                ProgramDirectory = programDirectory,
                 Settings = new Dictionary<string, string>
                 {
                     ["shared_preload_libraries"] = "pg_stat_statements",

@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Versions;
 public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixture<ExtensionServers>
 {
     /// <summary>Calls of all functions that a client can call and that the catalog does not call harmless.</summary>
-    private const string Calls = """
+    private const string FunctionCallsSql = """
         with value(type, text) as (values
             ('bool', 'true'), ('int2', '1'), ('int4', '1'), ('int8', '1'), ('numeric', '1'), ('float4', '0.5'),
             ('float8', '0.001'), ('text', '''thing'''), ('name', '''thing'''), ('bpchar', '''t'''), ('"char"', '''t'''),
@@ -73,7 +73,7 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         """;
 
     /// <summary>A number with a wrong check digit, which is an error unless the session accepts weak numbers.</summary>
-    private const string WeakNumber = "select '9780110005333'::isbn13";
+    private const string WeakIsbnSql = "select '9780110005333'::isbn13";
 
     private const string LeakSql = "select set_config(''work_mem'', ''777kB'', false)";
 
@@ -81,7 +81,7 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
     [MemberData(nameof(PostgresVersions.ForLongTests), MemberType = typeof(PostgresVersions))]
     public async Task Ordinary_statements_need_no_probe_and_no_reset_whatever_extensions_there_are(int version)
     {
-        const string Count =
+        const string ProbeCountSql =
             "select coalesce(sum(calls), 0) from pg_stat_statements where query ~* '^reset all|source operator'";
         var server = await servers.GetAsync(version);
         await using var pooler = await DcpProcess.StartAsync(
@@ -89,19 +89,21 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         );
         using var observer = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
         using var client = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
-        // Until dcp has read the catalog everything is in doubt.
+        // Until dcp has read the catalog, it probes after every statement.
         var before = "";
-        await Eventually.TrueAsync(async () => (before = await CostAsync("select 1")) == await CostAsync("select 1"));
+        await Eventually.TrueAsync(async () =>
+            (before = await RunAndCountProbesAsync("select 1")) == await RunAndCountProbesAsync("select 1")
+        );
 
         foreach (var sql in OrdinarySql.Split(";\n"))
-            Assert.Equal((sql, before), (sql, await CostAsync(sql)));
+            Assert.Equal((sql, before), (sql, await RunAndCountProbesAsync(sql)));
 
         // A statement's cleanup runs after its response, and before the response to the next one.
-        async Task<string> CostAsync(string sql)
+        async Task<string> RunAndCountProbesAsync(string sql)
         {
             Assert.DoesNotContain(await client.QueryAsync(sql), IsError);
             await client.QueryAsync("select 1");
-            return (await observer.QueryAsync(Count))[0];
+            return (await observer.QueryAsync(ProbeCountSql))[0];
         }
     }
 
@@ -111,9 +113,9 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
     {
         var server = await servers.GetAsync(version);
         using var direct = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
-        var calls = await direct.QueryAsync(Calls);
+        var calls = await direct.QueryAsync(FunctionCallsSql);
         Assert.True(calls.Count > 300, string.Join('\n', calls));
-        var fresh = await ObserveAsync(direct);
+        var freshState = await ObserveAsync(direct);
         await using var pooler = await StartAsync(server);
         using var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         List<string> differences = [];
@@ -126,24 +128,25 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
                 sql.Replace("'thing'", "'thing_pkey'", StringComparison.Ordinal),
                 sql.Replace("'thing'", "'thing_id_seq'", StringComparison.Ordinal)
             );
-            differences.AddRange((await FindDifferencesAsync(next, fresh)).Select(line => $"{line} after {sql}"));
+            differences.AddRange((await FindDifferencesAsync(next, freshState)).Select(line => $"{line} after {sql}"));
         }
 
         Assert.Empty(differences);
     }
 
-    /// <summary>Two clients run each of these, one after the other, and get the same answer.</summary>
+    /// <summary>Two clients run each of these, one after the other, and get the same result.</summary>
     [Theory]
     [MemberData(nameof(PostgresVersions.ForLongTests), MemberType = typeof(PostgresVersions))]
     public async Task A_function_does_the_same_for_the_next_client(int version)
     {
         var server = await servers.GetAsync(version);
         using var direct = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
-        var fresh = await ObserveAsync(direct);
+        var freshState = await ObserveAsync(direct);
         await using var pooler = await StartAsync(server);
-        var self = $"'host=127.0.0.1 port={server.Port} user={Users.Admin} dbname=app'";
+        var selfConninfo = $"'host=127.0.0.1 port={server.Port} user={Users.Admin} dbname=app'";
         var backup = version < 15 ? "pg_start_backup('b', true, false)" : "pg_backup_start('b', true)";
-        const string Sessions = "select count(*) <= 2 from pg_stat_activity where backend_type = 'client backend'";
+        const string SessionsEndedSql =
+            "select count(*) <= 2 from pg_stat_activity where backend_type = 'client backend'";
         List<string> differences = [];
         foreach (
             var sql in (string[])
@@ -160,8 +163,8 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
                     "select (pg_copy_logical_replication_slot('decoded', 'copied', true)).slot_name",
                     "select pg_replication_origin_session_setup('origin')",
                     $"select {backup} is null",
-                    $"select dblink_connect('other', {self})",
-                    $"do $$ begin perform dblink_connect('other', {self}); end $$",
+                    $"select dblink_connect('other', {selfConninfo})",
+                    $"do $$ begin perform dblink_connect('other', {selfConninfo}); end $$",
                     $"select query_to_xml('{LeakSql}', true, true, '') is null",
                     $"select * from ts_stat('{LeakSql}::tsvector')",
                     $"select ts_rewrite('a', '{LeakSql}::tsquery, ''b''::tsquery')",
@@ -178,12 +181,14 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
             var first = await RunAndDisconnectAsync(pooler, sql);
             using (var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin))
             {
-                differences.AddRange((await FindDifferencesAsync(next, fresh)).Select(line => $"{line} after {sql}"));
+                differences.AddRange(
+                    (await FindDifferencesAsync(next, freshState)).Select(line => $"{line} after {sql}")
+                );
                 await next.TerminateAsync();
             }
 
             // A server that dcp has closed holds its replication origin until its process has ended.
-            await Eventually.MatchAsync(() => direct.QueryAsync(Sessions), haveEnded => haveEnded is ["t"]);
+            await Eventually.MatchAsync(() => direct.QueryAsync(SessionsEndedSql), haveEnded => haveEnded is ["t"]);
             var second = await RunAndDisconnectAsync(pooler, sql);
             if (first.Exists(IsError) || !first.SequenceEqual(second))
                 differences.Add($"{string.Join(", ", first)}; then {string.Join(", ", second)} for {sql}");
@@ -197,9 +202,11 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
     }
 
     private static Task<PoolerProcess> StartAsync(PostgresServer server) =>
-        DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1), (PoolerConfig.AuditDelay, 0)));
+        DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1), (PoolerConfig.AuditDelaySetting, 0)));
 
-    /// <summary>A client says these until one is no error, and leaves. Its last response.</summary>
+    /// <summary>
+    /// Runs the statements on a new client until one succeeds, then disconnects. Returns the last response.
+    /// </summary>
     private static async Task<List<string>> RunAndDisconnectAsync(
         PoolerProcess pooler,
         params IEnumerable<string> statements
@@ -219,17 +226,17 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
     }
 
     /// <summary>Differences between the client's state and that of a new direct login.</summary>
-    private static async Task<List<string>> FindDifferencesAsync(RawClient client, List<string> fresh)
+    private static async Task<List<string>> FindDifferencesAsync(RawClient client, List<string> freshState)
     {
-        List<string> actual = [.. (await ObserveAsync(client)).Except(fresh)];
+        List<string> actual = [.. (await ObserveAsync(client)).Except(freshState)];
         // PostgreSQL drops a slot a moment after the connection has ended to which it belongs.
         for (var i = 0; i < 1000 && actual.Exists(line => line.StartsWith("slot ", StringComparison.Ordinal)); i++)
-            actual = [.. (await ObserveAsync(client)).Except(fresh)];
+            actual = [.. (await ObserveAsync(client)).Except(freshState)];
         return actual;
     }
 
     private static bool IsError(string line) => line.StartsWith("error ", StringComparison.Ordinal);
 
     private static async Task<List<string>> ObserveAsync(RawClient client) =>
-        [.. await client.QueryAsync(StateSql), .. await client.QueryAsync(WeakNumber)];
+        [.. await client.QueryAsync(StateSql), .. await client.QueryAsync(WeakIsbnSql)];
 }

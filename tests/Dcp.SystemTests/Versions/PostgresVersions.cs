@@ -15,7 +15,7 @@ namespace Dcp.SystemTests.Versions;
 public sealed class PostgresVersions : IAsyncDisposable
 {
     /// <summary>Placeholder if no version is installed: its tests are skipped, and give the reason.</summary>
-    private const int None = 0;
+    private const int NoVersion = 0;
 
     private readonly ConcurrentDictionary<int, Lazy<Task<PostgresServer>>> _servers = new();
     private readonly CertificateFiles _files = new();
@@ -23,7 +23,8 @@ public sealed class PostgresVersions : IAsyncDisposable
     private static string Root { get; } = Path.Combine(DcpBinary.Root, "artifacts", "postgres");
 
     /// <summary>
-    /// Copies of the programs elsewhere would not do: they look for time zones where they were installed.
+    /// Whether the database's account can reach the programs. They cannot be copied elsewhere, because they look for
+    /// time zones where they were installed.
     /// </summary>
     private static bool IsReachable
     {
@@ -39,19 +40,23 @@ public sealed class PostgresVersions : IAsyncDisposable
     }
 
     /// <summary>
-    /// Those that the environment's <c>DCP_TEST_POSTGRES</c> names, else the oldest and the newest that are there.
+    /// The versions that the environment's <c>DCP_TEST_POSTGRES</c> names, else the oldest and the newest that are
+    /// there.
     /// </summary>
     public static TheoryData<int> Selected
     {
         get
         {
-            if (Environment.GetEnvironmentVariable("DCP_TEST_POSTGRES") is { } named)
-                return new(ParseVersions(named.Split(' ', StringSplitOptions.RemoveEmptyEntries)).DefaultIfEmpty(None));
+            if (Environment.GetEnvironmentVariable("DCP_TEST_POSTGRES") is { } versionList)
+                return new(
+                    ParseVersions(versionList.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                        .DefaultIfEmpty(NoVersion)
+                );
             List<int> installed = Directory.Exists(Root)
                 ? [.. ParseVersions(Directory.GetDirectories(Root).Select(path => Path.GetFileName(path))).Order()]
                 : [];
             return installed.Count == 0
-                ? new(None)
+                ? new(NoVersion)
                 : new(installed.Where(one => one == installed[0] || one == installed[^1]));
         }
     }
@@ -63,24 +68,24 @@ public sealed class PostgresVersions : IAsyncDisposable
     /// <summary>The server of a version; skips the test that asks for one that could not be had.</summary>
     public Task<PostgresServer> GetAsync(int version)
     {
-        var programs = GetProgramDirectory(version);
-        return _servers.GetOrAdd(version, _ => new(() => StartAsync(version, programs))).Value;
+        var programDirectory = GetProgramDirectory(version);
+        return _servers.GetOrAdd(version, _ => new(() => StartAsync(version, programDirectory))).Value;
     }
 
     /// <summary>The directory of a version's programs; skips the test as <see cref="GetAsync"/> does.</summary>
     public static string GetProgramDirectory(int version)
     {
-        Assert.SkipWhen(version == None, "there is no PostgreSQL in artifacts/postgres: ./test puts it there");
-        var programs = Path.Combine(Root, $"{version}", "bin");
+        Assert.SkipWhen(version == NoVersion, "there is no PostgreSQL in artifacts/postgres: ./test puts it there");
+        var programDirectory = Path.Combine(Root, $"{version}", "bin");
         Assert.SkipUnless(
-            File.Exists(Path.Combine(programs, "postgres")),
+            File.Exists(Path.Combine(programDirectory, "postgres")),
             $"PostgreSQL {version} is not in artifacts/postgres: ./test says why"
         );
         Assert.SkipUnless(
             IsReachable,
             "as root, servers run as another user, who may not enter the directory of this repository"
         );
-        return programs;
+        return programDirectory;
     }
 
     public async ValueTask DisposeAsync()
@@ -90,17 +95,19 @@ public sealed class PostgresVersions : IAsyncDisposable
         _files.Dispose();
     }
 
-    private async Task<PostgresServer> StartAsync(int version, string programs)
+    private async Task<PostgresServer> StartAsync(int version, string programDirectory)
     {
         var settings = await _files.IssueForServerAsync($"postgres{version}");
         settings["shared_preload_libraries"] = "pg_stat_statements";
-        return await PostgresServer.StartAsync(new PostgresOptions { Programs = programs, Settings = settings });
+        return await PostgresServer.StartAsync(
+            new PostgresOptions { ProgramDirectory = programDirectory, Settings = settings }
+        );
     }
 
     private static IEnumerable<int> ParseVersions(IEnumerable<string?> names) =>
         names
             .Select(name =>
-                int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var one) ? one : None
+                int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var one) ? one : NoVersion
             )
-            .Where(one => one != None);
+            .Where(one => one != NoVersion);
 }

@@ -15,7 +15,7 @@ public sealed class VersionTests(PostgresVersions versions)
 
     [Theory]
     [MemberData(nameof(Selected))]
-    public async Task Clients_log_in_and_servers_too_by_every_method_with_and_without_TLS(int version)
+    public async Task Every_login_method_works_with_TLS_to_the_server(int version)
     {
         var server = await versions.GetAsync(version);
         foreach (var negotiation in version >= 17 ? (string[])["postgres", "direct"] : ["postgres"])
@@ -45,7 +45,7 @@ public sealed class VersionTests(PostgresVersions versions)
     [MemberData(nameof(Selected))]
     public async Task Clients_see_the_parameters_that_the_database_reports_and_their_changes(int version)
     {
-        const string Change =
+        const string ChangeSql =
             "set search_path = pg_catalog, public; set timezone = 'Asia/Tokyo'; set default_transaction_read_only = on; set intervalstyle = iso_8601; set application_name = 'me'";
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server);
@@ -55,7 +55,7 @@ public sealed class VersionTests(PostgresVersions versions)
         Assert.Equal(direct.Parameters, pooled.Parameters);
         Assert.Equal(version >= 18, pooled.Parameters.ContainsKey("search_path"));
 
-        Assert.Equal(await direct.QueryAsync(Change), await pooled.QueryAsync(Change));
+        Assert.Equal(await direct.QueryAsync(ChangeSql), await pooled.QueryAsync(ChangeSql));
         Assert.Equal(direct.Parameters, pooled.Parameters);
         using var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         Assert.Equal(["on"], await pooled.QueryAsync("show default_transaction_read_only"));
@@ -138,7 +138,7 @@ public sealed class VersionTests(PostgresVersions versions)
 
     [Theory]
     [MemberData(nameof(Selected))]
-    public async Task Statements_that_drivers_prepare_by_one_name_stay_apart_on_one_server(int version)
+    public async Task Prepared_statements_with_the_same_name_do_not_collide_on_one_server(int version)
     {
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server, ("default_pool_size", 1));
@@ -227,7 +227,7 @@ public sealed class VersionTests(PostgresVersions versions)
         await connection.ExecuteAsync("checkpoint");
 
         // Each process makes its statistics visible a moment later, and not all at the same time.
-        string[] counted =
+        string[] expectedMetrics =
         [
             MetricTable.BlockWrites,
             MetricTable.Transactions,
@@ -242,9 +242,9 @@ public sealed class VersionTests(PostgresVersions versions)
                 values.Clear();
                 await source.ReadAsync(values, cancellation);
                 actual.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
-                return actual.IsSupersetOf(counted);
+                return actual.IsSupersetOf(expectedMetrics);
             },
-            () => $"Missing: {string.Join(", ", counted.Except(actual))}",
+            () => $"Missing: {string.Join(", ", expectedMetrics.Except(actual))}",
             seconds: 30
         );
 
@@ -262,16 +262,16 @@ public sealed class VersionTests(PostgresVersions versions)
     {
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server);
-        var visited = $"visited{version}";
+        var database = $"visited{version}";
         using var admin = await RawClient.LogInAsync(pooler.Port, "postgres", Users.Admin);
-        Assert.Empty(await admin.QueryAsync($"create database {visited}"));
-        using (var visitor = await RawClient.LogInAsync(pooler.Port, visited, Users.Admin))
+        Assert.Empty(await admin.QueryAsync($"create database {database}"));
+        using (var visitor = await RawClient.LogInAsync(pooler.Port, database, Users.Admin))
         {
             Assert.Equal(["1"], await visitor.QueryAsync("select 1"));
             await visitor.TerminateAsync();
         }
 
-        Assert.Empty(await admin.QueryAsync($"drop database {visited}"));
+        Assert.Empty(await admin.QueryAsync($"drop database {database}"));
     }
 
     private static Task<PoolerProcess> StartAsync(PostgresServer server, params (string, object)[] settings) =>

@@ -49,13 +49,13 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync("(web)");
         Dictionary<string, int> ports = [];
         var haproxyStats = await new Balancer("HAProxy", ports, haproxyPort, () => haproxy.Log, haproxy).GetStatsAsync(
-            AreChecked
+            HaveChecksRun
         );
-        var dcpStats = await new Balancer("dcp", ports, dcpPort, () => pooler.Log, pooler).GetStatsAsync(AreChecked);
+        var dcpStats = await new Balancer("dcp", ports, dcpPort, () => pooler.Log, pooler).GetStatsAsync(HaveChecksRun);
 
         string[] ourColumns = [.. dcpStats["in/up"].Keys];
         Assert.Equal(haproxyStats["in/up"].Keys.Take(ourColumns.Length), ourColumns);
-        string[] compared =
+        string[] comparedColumns =
         [
             "pxname",
             "svname",
@@ -76,7 +76,7 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
         ];
         foreach (var name in (string[])["up", "down", "unchecked"])
         {
-            foreach (var column in compared)
+            foreach (var column in comparedColumns)
             {
                 if (name == "unchecked" && column.StartsWith("check", StringComparison.Ordinal))
                     continue;
@@ -102,7 +102,7 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
     }
 
     /// <summary>Health checks have found one server up and the other one down.</summary>
-    private static bool AreChecked(IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> rows) =>
+    private static bool HaveChecksRun(IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> rows) =>
         rows["in/up"]["status"] == "UP"
         && rows["in/up"]["check_status"] == "L4OK"
         && rows["in/down"]["status"] == "DOWN";

@@ -23,7 +23,7 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("(web)");
         await using var client = await pooler.ConnectAsync();
-        var bad = Convert.ToBase64String("evil\nFORGED line\u001b[31m<script>:x"u8.ToArray());
+        var hostileCredentials = Convert.ToBase64String("evil\nFORGED line\u001b[31m<script>:x"u8.ToArray());
         const string action = """{"action":"drain","name":"in/a\nFORGED line\u001b[31m<script>"}""";
         (string Request, int[] Statuses)[] requests =
         [
@@ -43,7 +43,7 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
             ),
             ("GET /../../etc/passwd HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", [400, 401, 404, 0]),
             ("GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nCookie: dcp=" + new string('<', 3000) + "\r\n\r\n", [401]),
-            ($"GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Basic {bad}\r\n\r\n", [401]),
+            ($"GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Basic {hostileCredentials}\r\n\r\n", [401]),
             ("GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Basic !!!\r\n\r\n", [401]),
             (
                 $"POST /api/action HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {Token}\r\nX-Dcp-Csrf: 1\r\nContent-Type: application/json\r\nContent-Length: {action.Length}\r\n\r\n{action}",
@@ -74,18 +74,18 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
     }
 
     /// <returns>The status, or 0 when the connection ends without one.</returns>
-    private async Task<(int Status, string Answer)> SendAsync(string request)
+    private async Task<(int Status, string Response)> SendAsync(string request)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(60));
-        await socket.ConnectAsync(IPAddress.Loopback, _port, limit.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(60));
+        await socket.ConnectAsync(IPAddress.Loopback, _port, timeout.Token);
         StringBuilder response = new();
         try
         {
             var bytes = Encoding.Latin1.GetBytes(request);
             for (var sent = 0; sent < bytes.Length; )
-                sent += await socket.SendAsync(bytes.AsMemory(sent), limit.Token);
+                sent += await socket.SendAsync(bytes.AsMemory(sent), timeout.Token);
 
             // A complete request waits for its response; an incomplete one is followed by the end of the input.
             if (!request.Contains("HTTP/1.1", StringComparison.Ordinal))
@@ -93,13 +93,13 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
             var buffer = new byte[64 * 1024];
             while (
                 !response.ToString().Contains("\r\n\r\n", StringComparison.Ordinal)
-                && await socket.ReceiveAsync(buffer, limit.Token) is > 0 and int length
+                && await socket.ReceiveAsync(buffer, timeout.Token) is > 0 and int length
             )
                 response.Append(Encoding.Latin1.GetString(buffer, 0, length));
         }
         catch (SocketException)
         {
-            // Closed while something was on its way.
+            // The server closed the connection while data was in flight.
         }
 
         var text = response.ToString();

@@ -12,27 +12,27 @@ namespace Dcp.SystemTests.Web;
 /// </summary>
 public sealed partial class PrometheusTests(PostgresFixture postgres)
 {
-    private const string Prometheus = "/usr/bin/prometheus";
+    private const string PrometheusPath = "/usr/bin/prometheus";
     private const string Token = "0123456789abcdef";
 
     /// <summary>Panels that are empty when all is well.</summary>
     private static readonly string[] s_mayBeEmpty = ["Targets down", "Not ready"];
 
-    private readonly int _port = Ports.Reserve();
+    private readonly int _prometheusPort = Ports.Reserve();
 
     [Fact]
-    public async Task Every_panel_of_the_dashboard_and_every_alert_is_answered()
+    public async Task Every_dashboard_query_returns_data_and_every_alert_rule_evaluates()
     {
-        Assert.True(File.Exists(Prometheus), $"{Prometheus} is missing: apt-get install prometheus");
-        int web = Ports.Reserve(),
-            front = Ports.Reserve();
+        Assert.True(File.Exists(PrometheusPath), $"{PrometheusPath} is missing: apt-get install prometheus");
+        int webPort = Ports.Reserve(),
+            frontendPort = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
         config.ExtraSections = $"""
             [frontend in]
-            bind = 127.0.0.1:{front}
+            bind = 127.0.0.1:{frontendPort}
             server here = 127.0.0.1:{postgres.Port} check inter=500
             [web]
-            listen = 127.0.0.1:{web}
+            listen = 127.0.0.1:{webPort}
             token prometheus = viewer {Token}
             """;
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -46,7 +46,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             scrape_configs:
               - job_name: dcp
                 authorization: { credentials: "{{Token}}" }
-                static_configs: [ { targets: [ "127.0.0.1:{{web}}" ] } ]
+                static_configs: [ { targets: [ "127.0.0.1:{{webPort}}" ] } ]
 
             """,
             TestContext.Current.CancellationToken
@@ -57,20 +57,20 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             "TERM",
             TimeSpan.FromSeconds(20),
             [
-                Prometheus,
+                PrometheusPath,
                 $"--config.file={Path.Combine(directory, "prometheus.yml")}",
                 $"--storage.tsdb.path={Path.Combine(directory, "data")}",
-                $"--web.listen-address=127.0.0.1:{_port}",
+                $"--web.listen-address=127.0.0.1:{_prometheusPort}",
             ]
         );
 
-        using CancellationTokenSource done = new();
-        var load = LoadAsync(pooler, front, done.Token);
-        await PollUntilAsync("scrapes succeed", async http => await ValuesAsync(http, "up") is [1]);
-        foreach (var (panel, expression) in Panels())
+        using CancellationTokenSource stop = new();
+        var load = LoadAsync(pooler, frontendPort, stop.Token);
+        await PollUntilAsync("scrapes succeed", async http => await QueryValuesAsync(http, "up") is [1]);
+        foreach (var (panel, expression) in ReadPanels())
         {
             await PollUntilAsync($"{panel}: {expression}", async http =>
-                (await ValuesAsync(http, expression)).Count > 0 || s_mayBeEmpty.Contains(panel)
+                (await QueryValuesAsync(http, expression)).Count > 0 || s_mayBeEmpty.Contains(panel)
             );
         }
 
@@ -87,22 +87,22 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             Assert.All(rules, rule => Assert.NotEqual("err", rule.GetProperty("health").GetString()));
             return rules.All(rule => rule.GetProperty("health").GetString() == "ok");
         });
-        await done.CancelAsync();
+        await stop.CancelAsync();
         await load;
     }
 
     [Fact]
     public async Task Native_histograms_have_all_buckets()
     {
-        var web = Ports.Reserve();
+        var webPort = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
-        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}\n";
+        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("(web)");
         var directory = GuardedProcess.CreateDirectory("dcp-test-prometheus-");
         await File.WriteAllTextAsync(
             Path.Combine(directory, "prometheus.yml"),
-            $"global: {{ scrape_interval: 500ms }}\nscrape_configs:\n  - job_name: dcp\n    static_configs: [ {{ targets: [ \"127.0.0.1:{web}\" ] }} ]\n",
+            $"global: {{ scrape_interval: 500ms }}\nscrape_configs:\n  - job_name: dcp\n    static_configs: [ {{ targets: [ \"127.0.0.1:{webPort}\" ] }} ]\n",
             TestContext.Current.CancellationToken
         );
         await using var prometheus = await GuardedProcess.StartAsync(
@@ -111,11 +111,11 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             "TERM",
             TimeSpan.FromSeconds(20),
             [
-                Prometheus,
+                PrometheusPath,
                 "--enable-feature=native-histograms",
                 $"--config.file={Path.Combine(directory, "prometheus.yml")}",
                 $"--storage.tsdb.path={Path.Combine(directory, "data")}",
-                $"--web.listen-address=127.0.0.1:{_port}",
+                $"--web.listen-address=127.0.0.1:{_prometheusPort}",
             ]
         );
         await using var client = await pooler.ConnectAsync();
@@ -123,29 +123,30 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             await client.ScalarAsync("select 1");
 
         await PollUntilAsync("50 transactions", async http =>
-            await ValuesAsync(http, "sum(histogram_count(dcp_transaction_duration_seconds))") is [>= 50]
+            await QueryValuesAsync(http, "sum(histogram_count(dcp_transaction_duration_seconds))") is [>= 50]
         );
         await PollUntilAsync("a quantile", async http =>
-            await ValuesAsync(http, "histogram_quantile(0.5, sum(dcp_transaction_duration_seconds))") is [> 0 and < 10]
+            await QueryValuesAsync(http, "histogram_quantile(0.5, sum(dcp_transaction_duration_seconds))")
+                is [> 0 and < 10]
         );
     }
 
     /// <summary>
-    /// Work for every panel, until all of them have been seen: pools, a frontend, closed connections.
+    /// Generates load for every panel until canceled: pools, a frontend, closed connections.
     /// </summary>
-    private static async Task LoadAsync(PoolerProcess pooler, int front, CancellationToken done)
+    private static async Task LoadAsync(PoolerProcess pooler, int frontendPort, CancellationToken stop)
     {
-        while (!done.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             await using (var client = await pooler.ConnectAsync())
                 await client.ScalarAsync("select 1");
-            await using (var viaFrontend = await Connections.OpenAsync(front, "app", Users.Trust))
+            await using (var viaFrontend = await Connections.OpenAsync(frontendPort, "app", Users.Trust))
                 await viaFrontend.ScalarAsync("select 1");
             await Delay.PaceAsync(50);
         }
     }
 
-    private static IEnumerable<(string Panel, string Expression)> Panels()
+    private static IEnumerable<(string Panel, string Expression)> ReadPanels()
     {
         using var document = JsonDocument.Parse(
             File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", "grafana", "dcp.json"))
@@ -166,8 +167,8 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
         }
     }
 
-    /// <summary>Values of the series that answer; NaN is one as well.</summary>
-    private static async Task<IReadOnlyList<double>> ValuesAsync(HttpClient http, string expression)
+    /// <summary>Returns the value of each series in the result, including NaN.</summary>
+    private static async Task<IReadOnlyList<double>> QueryValuesAsync(HttpClient http, string expression)
     {
         var data = await GetAsync(http, $"query?query={Uri.EscapeDataString(expression)}");
         return
@@ -200,7 +201,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     /// <summary>Asks again and again, for two minutes at least; Prometheus may not be up yet.</summary>
     private async Task PollUntilAsync(string description, Func<HttpClient, Task<bool>> condition)
     {
-        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_port}/") };
+        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_prometheusPort}/") };
         var last = "";
         await Eventually.TrueAsync(
             async () =>

@@ -11,7 +11,7 @@ namespace Dcp.SystemTests.Web;
 /// </summary>
 public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IDisposable
 {
-    private const string Job = "<img src=x>";
+    private const string JobName = "<img src=x>";
     private const string Secret = "hunter2";
 
     private static readonly (string Name, int Size)[] s_pools =
@@ -23,11 +23,11 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         ("hot", 4),
     ];
 
-    private static readonly string[] s_expected =
+    private static readonly string[] s_expectedProblems =
     [
         @"pool\|small/small\|.*too small with 1 server connection, and the database has spare capacity.* "
             + @"shop holds 1 connection\. The top statement is ""select pg_sleep\(\?\)""\. Raise pool_size",
-        $@"lock\|locked/locked\|.*{Job} \(client (\d+)\) holds a lock and has been idle in transaction for .*, "
+        $@"lock\|locked/locked\|.*{JobName} \(client (\d+)\) holds a lock and has been idle in transaction for .*, "
             + @"after ""update locked set t = \?""\. 1 statement is waiting for it, such as ""delete from locked""\. "
             + @"1 client is waiting for a server connection.* KILL_CLIENT \1 ",
         @"lock\|migrated/migrated\|.*migration \(backend PID (\d+)\) holds a lock.* pg_terminate_backend\(\1\)",
@@ -51,12 +51,12 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         await using var server = await PostgresServer.StartAsync(
             new() { Hba = ["local all all trust", "host all all 127.0.0.1/32 trust"] }
         );
-        var web = Ports.Reserve();
-        await using var pooler = await StartAsync(server, web);
+        var webPort = Ports.Reserve();
+        await using var pooler = await StartAsync(server, webPort);
         try
         {
             await StartLoadAsync(server.Port, pooler.Port);
-            await WaitUntilAsync(
+            await WaitForMatchAsync(
                 pooler,
                 "SHOW PROBLEMS",
                 @"busy\|busy/busy\|.*the database is busy: .* The top statement is ""do \?"""
@@ -68,21 +68,21 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
                 await admin.ExecuteAsync(
                     "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'busy'"
                 );
-            foreach (var expected in s_expected)
-                await WaitUntilAsync(pooler, "SHOW PROBLEMS", expected);
-            await WaitUntilAsync(
+            foreach (var expected in s_expectedProblems)
+                await WaitForMatchAsync(pooler, "SHOW PROBLEMS", expected);
+            await WaitForMatchAsync(
                 pooler,
                 "SHOW HOLDERS",
                 @"locked\|\d+\|shop\|.*\|running\|.*\|\d+\|\d+\|delete from locked\n"
             );
 
             var page = await browser.OpenAsync();
-            await page.GoToAsync($"http://127.0.0.1:{web}");
-            const string item =
+            await page.GoToAsync($"http://127.0.0.1:{webPort}");
+            const string findProblemScript =
                 "[...document.querySelectorAll('#problems li.bad button')].find(one => "
-                + $"one.textContent.includes('{Job}') && one.querySelector('.advice').textContent.includes('lock_timeout'))";
+                + $"one.textContent.includes('{JobName}') && one.querySelector('.advice').textContent.includes('lock_timeout'))";
             await page.WaitForFunctionAsync(
-                $"() => {{ const one = {item}; one?.click(); return !!one; }}",
+                $"() => {{ const one = {findProblemScript}; one?.click(); return !!one; }}",
                 BrowserFixture.WaitOptions
             );
             await page.WaitForFunctionAsync(
@@ -109,9 +109,9 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         Assert.DoesNotContain(Secret, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
-    private static async Task<PoolerProcess> StartAsync(PostgresServer server, int web)
+    private static async Task<PoolerProcess> StartAsync(PostgresServer server, int webPort)
     {
-        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}" };
+        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}" };
         config.Settings["pool_mode"] = "transaction";
         config.Settings["query_wait_timeout"] = "0";
         await using var admin = await server.ConnectAsync("app", Users.Admin);
@@ -128,10 +128,10 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         return pooler;
     }
 
-    private async Task StartLoadAsync(int database, int pooler)
+    private async Task StartLoadAsync(int databasePort, int poolerPort)
     {
-        var job = await ConnectAsync(pooler, "locked", Job);
-        var migration = await ConnectAsync(database, "app", "migration");
+        var job = await ConnectAsync(poolerPort, "locked", JobName);
+        var migration = await ConnectAsync(databasePort, "app", "migration");
         await migration.QueryAsync("begin; update migrated set t = 'b'", _stop.Token);
 
         // A login may need a server, so all clients log in before any pool is full.
@@ -148,7 +148,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         )
         {
             for (var i = 0; i < clients; i++)
-                all.Add((await ConnectAsync(pooler, pool, "shop"), sql));
+                all.Add((await ConnectAsync(poolerPort, pool, "shop"), sql));
         }
 
         await job.QueryAsync("begin", _stop.Token);
@@ -175,7 +175,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         return _clients[^1];
     }
 
-    private static Task<string> WaitUntilAsync(PoolerProcess pooler, string command, string pattern) =>
+    private static Task<string> WaitForMatchAsync(PoolerProcess pooler, string command, string pattern) =>
         Eventually.MatchAsync(
             async () => (await pooler.ConsoleAsync(command)).Output,
             response => Regex.IsMatch(response, pattern),

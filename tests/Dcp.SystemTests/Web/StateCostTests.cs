@@ -7,11 +7,11 @@ namespace Dcp.SystemTests.Web;
 /// <summary>The operator sees that each call of a function with dynamic SQL costs a probe and a reset.</summary>
 public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
-    private const string Function = "\"<img src=x>\"";
-    private const string Call = $"select {Function}('select 1')";
+    private const string FunctionName = "\"<img src=x>\"";
+    private const string CallSql = $"select {FunctionName}('select 1')";
     private const string Reason = "calls <img src=x>, which runs EXECUTE with SQL that dcp cannot predict";
 
-    private readonly int _port = Ports.Reserve();
+    private readonly int _webPort = Ports.Reserve();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -24,7 +24,7 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
             async () =>
             {
                 for (var i = 0; i < 200; i++)
-                    await client.ExecuteAsync(Call);
+                    await client.ExecuteAsync(CallSql);
                 return (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output;
             },
             text => text.Contains(Reason, StringComparison.Ordinal),
@@ -34,21 +34,21 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
         Assert.StartsWith($"state|app/{Users.Admin}|", problems, StringComparison.Ordinal);
         Assert.Contains("harmless_functions", problems, StringComparison.Ordinal);
 
-        // dcp counts after it has answered. The next statement waits for that.
+        // dcp updates the counters after the response. The next statement waits for that update.
         await client.ExecuteAsync("select 1");
         var before = await GetCostsAsync(pooler);
         for (var i = 0; i < 10; i++)
-            await client.ExecuteAsync(Call);
+            await client.ExecuteAsync(CallSql);
         await client.ExecuteAsync("select 1");
         var (probes, resets) = await GetCostsAsync(pooler);
         Assert.Equal((before.Probes + 10, before.Resets + 10), (probes, resets));
         Assert.Contains(
-            $"|select {Function}(?)|{Reason}\n",
+            $"|select {FunctionName}(?)|{Reason}\n",
             (await pooler.ConsoleAsync("SHOW STATE_CAUSES")).Output,
             StringComparison.Ordinal
         );
 
-        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_port}") };
+        using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_webPort}") };
         var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Cancellation);
         Assert.Matches($@"\ndcp_pool_state_questions_total\{{[^}}]*\}} {probes}\n", metrics);
         Assert.Matches($@"\ndcp_pool_state_cleanings_total\{{[^}}]*\}} {resets}\n", metrics);
@@ -73,9 +73,9 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
         var database = await postgres.CreateDatabaseAsync();
         await using (var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin))
             await direct.ExecuteAsync(
-                $"create function {Function}(q text) returns void language plpgsql as 'begin execute q; end'"
+                $"create function {FunctionName}(q text) returns void language plpgsql as 'begin execute q; end'"
             );
-        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{_port}" };
+        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{_webPort}" };
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={database}";
         config.Settings["pool_mode"] = "transaction";
         var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Web;
 /// <summary>The page's information about the other nodes, with real corosyncs.</summary>
 public sealed class WebClusterTests(PostgresFixture postgres)
 {
-    private const string Get =
+    private const string GetStatusScript =
         "import urllib.request; print(urllib.request.urlopen('http://127.0.0.1:8404/api/status', timeout=60).read().decode())";
 
     [Fact]
@@ -14,12 +14,12 @@ public sealed class WebClusterTests(PostgresFixture postgres)
     {
         await ClusterHosts.SkipIfImpossibleAsync();
         await using var hosts = await ClusterHosts.StartAsync(2);
-        var section = $"{hosts.Section}\n[web]\nlisten = 127.0.0.1:8404\n";
+        var section = $"{hosts.ClusterSection}\n[web]\nlisten = 127.0.0.1:8404\n";
         await using var one = await ClusterPooler.StartAsync(hosts, 1, PoolerConfig.For(postgres.Server), section);
         await using var two = await ClusterPooler.StartAsync(hosts, 2, PoolerConfig.For(postgres.Server), section);
-        await one.WaitForAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|member", StringComparison.Ordinal));
+        await one.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|member", StringComparison.Ordinal));
 
-        var cluster = await ClusterAsync(hosts, 1);
+        var cluster = await GetClusterStatusAsync(hosts, 1);
         Assert.Equal(
             ["ha1 self", "ha2 member"],
             cluster
@@ -31,13 +31,16 @@ public sealed class WebClusterTests(PostgresFixture postgres)
         Assert.Equal(JsonValueKind.Null, cluster.GetProperty("manager").ValueKind);
 
         await two.KillAsync();
-        await one.WaitForAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
-        Assert.Equal("absent", (await ClusterAsync(hosts, 1)).GetProperty("nodes")[1].GetProperty("state").GetString());
+        await one.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
+        Assert.Equal(
+            "absent",
+            (await GetClusterStatusAsync(hosts, 1)).GetProperty("nodes")[1].GetProperty("state").GetString()
+        );
     }
 
-    private static async Task<JsonElement> ClusterAsync(ClusterHosts hosts, int node)
+    private static async Task<JsonElement> GetClusterStatusAsync(ClusterHosts hosts, int node)
     {
-        string[] command = [.. hosts.GetCommandPrefix(node), "python3", "-c", Get];
+        string[] command = [.. hosts.GetCommandPrefix(node), "python3", "-c", GetStatusScript];
         var response = (await Tool.RunAsync(command[0], command[1..])).EnsureSuccess();
         return JsonDocument.Parse(response.Output).RootElement.GetProperty("cluster");
     }

@@ -19,7 +19,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
     private readonly List<string> _errors = [];
     private readonly List<string> _requests = [];
-    private readonly int _port = Ports.Reserve();
+    private readonly int _webPort = Ports.Reserve();
     private IPage? _page;
     private PoolerProcess? _pooler;
 
@@ -27,7 +27,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
     private PoolerProcess Pooler => _pooler!;
 
-    private string Address => $"http://127.0.0.1:{_port}";
+    private string BaseUrl => $"http://127.0.0.1:{_webPort}";
 
     public async ValueTask InitializeAsync()
     {
@@ -40,7 +40,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             server here = 127.0.0.1:{postgres.Port} check inter=1s
             server gone = 127.0.0.1:1 check inter=1s
             [web]
-            listen = 127.0.0.1:{_port}
+            listen = 127.0.0.1:{_webPort}
             user anna = operator {Users.Password}
             user ben = viewer {Users.Password}
             token look = viewer 0123456789abcdef
@@ -52,7 +52,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         _page.PageError += (_, e) => _errors.Add(e.Message);
         _page.Console += (_, e) =>
         {
-            // A browser complains of each response that is no success; being asked who one is, is none.
+            // The browser logs every unsuccessful response as an error, including the expected 401 before a login.
             if (
                 e.Message.Type is ConsoleType.Error or ConsoleType.Warning
                 && !e.Message.Text.Contains("401", StringComparison.Ordinal)
@@ -75,28 +75,32 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     [InlineData(360, "light")]
     public async Task Everything_is_shown_within_the_window_and_hostile_names_are_text(int width, string scheme)
     {
-        await using var evil = await Pooler.ConnectAsync(HostileText);
-        await evil.ScalarAsync("select 1");
+        await using var hostileClient = await Pooler.ConnectAsync(HostileText);
+        await hostileClient.ScalarAsync("select 1");
         await using var busy = await Pooler.ConnectAsync();
         await busy.ExecuteAsync("begin");
-        await evil.ScalarAsync("select 1 as \"<img src=x onerror=alert(1)>\"");
-        await evil.ScalarAsync($"select {string.Join(" + ", Enumerable.Range(0, 60).Select(i => $"length('{i}')"))}");
+        await hostileClient.ScalarAsync("select 1 as \"<img src=x onerror=alert(1)>\"");
+        await hostileClient.ScalarAsync(
+            $"select {string.Join(" + ", Enumerable.Range(0, 60).Select(i => $"length('{i}')"))}"
+        );
         await OpenAsync(width, scheme, "anna");
         for (var i = 0; i < 20; i++)
-            await evil.ScalarAsync("select pg_sleep(0.005)");
+            await hostileClient.ScalarAsync("select pg_sleep(0.005)");
 
-        await WaitAsync(
+        await WaitInPageAsync(
             "document.querySelectorAll('#pools tbody tr').length === 2 && document.querySelectorAll('#targets "
                 + ".history').length >= 3 && document.querySelector('#targets .bad')"
         );
-        await WaitAsync("[...document.querySelectorAll('.chart p')].some(p => p.textContent.includes('p99'))");
+        await WaitInPageAsync("[...document.querySelectorAll('.chart p')].some(p => p.textContent.includes('p99'))");
         await SaveScreenshotAsync($"page-{width}-{scheme}");
 
         var name = HostileText.Replace("/", "\\/", StringComparison.Ordinal);
         Assert.True(
             await Page.EvaluateExpressionAsync<bool>($"document.querySelector('#pools').textContent.includes('{name}')")
         );
-        await WaitAsync("document.querySelector('#statements').textContent.includes('<img src=x onerror=alert(1)>')");
+        await WaitInPageAsync(
+            "document.querySelector('#statements').textContent.includes('<img src=x onerror=alert(1)>')"
+        );
         Assert.Equal(1, await Page.EvaluateExpressionAsync<int>("document.scripts.length"));
         Assert.Equal(0, await Page.EvaluateExpressionAsync<int>("document.images.length"));
         Assert.Equal(
@@ -126,7 +130,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                 )
             );
         Assert.Empty(_errors);
-        Assert.All(_requests, url => Assert.StartsWith(Address, url, StringComparison.Ordinal));
+        Assert.All(_requests, url => Assert.StartsWith(BaseUrl, url, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -134,7 +138,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     [InlineData(390, "dark")]
     public async Task The_cluster_is_shown_with_the_holder_of_each_address(int width, string scheme)
     {
-        const string Cluster = """
+        const string ClusterJson = """
             {"quorum":true,"manager":{"coordinator":"ha1","quorum":true,"fencing":true,"maintenance":false},
             "nodes":[{"name":"ha1","id":1,"state":"self","version":"dcp 1.0.0","detail":"","managed":"online",
             "database":true},
@@ -156,12 +160,12 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             JSON.parse = (text) => {
               const value = parse(text);
               if (value && 'cluster' in value) value.cluster = parse({{JsonSerializer.Serialize(
-                Cluster
+                ClusterJson
             )}}); return value; };
             """
         );
         await OpenAsync(width, scheme, "anna");
-        await WaitAsync(
+        await WaitInPageAsync(
             "document.querySelectorAll('#nodes tbody tr').length === 3 && document.querySelectorAll('#targets "
                 + ".history').length >= 3"
         );
@@ -200,7 +204,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     public async Task Problems_are_at_the_top_and_lead_to_their_rows()
     {
         await OpenAsync(1280, "light", "ben");
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#problems li.bad')].some(item => "
                 + "item.textContent.startsWith('Target in/gone has been DOWN for ') && item.textContent.includes('L4CON'))"
         );
@@ -212,7 +216,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
         await Page.FocusAsync("#problems button:enabled");
         await Page.Keyboard.PressAsync("Enter");
-        await WaitAsync(
+        await WaitInPageAsync(
             "document.activeElement.matches('#targets tr') && document.activeElement.textContent.startsWith('in/gone')"
         );
 
@@ -221,13 +225,13 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await first.ExecuteAsync("begin");
         await using var second = await Pooler.ConnectAsync();
         Task waiting = second.ExecuteAsync("select 1");
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#problems li.bad')].some(item => item.textContent.includes('1 "
                 + "client is waiting for a server'))"
         );
         await first.ExecuteAsync("commit");
         await waiting;
-        await WaitAsync(
+        await WaitInPageAsync(
             "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waiting for "
                 + "a server'))"
         );
@@ -242,9 +246,9 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await using var second = await Pooler.ConnectAsync();
         Task waiting = second.ExecuteAsync("select 1");
         await OpenAsync(1280, "light", "ben");
-        await WaitAsync("document.querySelector('#pools .link')");
+        await WaitInPageAsync("document.querySelector('#pools .link')");
         await Page.EvaluateExpressionAsync("document.querySelector('#pools .link').click()");
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#clients tbody tr')].map(row => row.cells[1].textContent).join() "
                 + "=== 'idle in transaction,waiting for a server'"
         );
@@ -252,7 +256,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
         await holder.ExecuteAsync("commit");
         await waiting;
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#clients tbody tr')].every(row => row.cells[1].textContent === 'idle')"
         );
         Assert.Empty(_errors);
@@ -262,14 +266,16 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     public async Task Without_statements_the_page_reports_why()
     {
         await OpenAsync(600, "light", "ben");
-        await WaitAsync(
+        await WaitInPageAsync(
             "document.querySelector('#statements-hint').textContent.startsWith('Top statements by database time') && document.querySelector('#statements .empty').checkVisibility()"
         );
         await SaveScreenshotAsync("statements-none");
 
         (await Pooler.ConsoleAsync("SET track_statements = 0")).EnsureSuccess();
         await Page.ReloadAsync();
-        await WaitAsync("document.querySelector('#statements-hint').textContent.includes('track_statements = 1')");
+        await WaitInPageAsync(
+            "document.querySelector('#statements-hint').textContent.includes('track_statements = 1')"
+        );
         await SaveScreenshotAsync("statements-off");
         Assert.Empty(_errors);
     }
@@ -279,15 +285,18 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     {
         await using var client = await Pooler.ConnectAsync();
         await OpenAsync(1280, "light", "ben");
-        await WaitAsync("document.querySelector('#pools .link')");
+        await WaitInPageAsync("document.querySelector('#pools .link')");
         for (var i = 0; i < 20; i++)
             await client.ScalarAsync("select pg_sleep(0.001)");
-        const string Figure = "[...document.querySelectorAll('#latency figure')].find(figure => !figure.hidden)";
-        await WaitAsync(Figure);
-        await Page.EvaluateExpressionAsync($"{Figure}.scrollIntoView()");
+        const string VisibleFigureScript =
+            "[...document.querySelectorAll('#latency figure')].find(figure => !figure.hidden)";
+        await WaitInPageAsync(VisibleFigureScript);
+        await Page.EvaluateExpressionAsync($"{VisibleFigureScript}.scrollIntoView()");
         await Page.HoverAsync("#latency figure:not([hidden]) .plot");
 
-        await WaitAsync($"/ to .*: [0-9]+ \\([0-9]+ %\\)/.test({Figure}.querySelector('p').textContent)");
+        await WaitInPageAsync(
+            $"/ to .*: [0-9]+ \\([0-9]+ %\\)/.test({VisibleFigureScript}.querySelector('p').textContent)"
+        );
         Assert.Empty(_errors);
     }
 
@@ -295,15 +304,17 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     public async Task The_page_reports_that_dcp_does_not_answer()
     {
         await OpenAsync(1280, "light", "ben");
-        await WaitAsync(
+        await WaitInPageAsync(
             "document.querySelectorAll('#targets tbody tr').length >= 3 && document.querySelector('#stale').hidden"
         );
 
-        // Frozen: no connection ends, and nothing comes.
+        // While dcp is suspended, connections stay open but no data arrives.
         Pooler.Signal(Signals.Stop);
         try
         {
-            await WaitAsync("!document.querySelector('#stale').hidden && document.title.startsWith('(no response)')");
+            await WaitInPageAsync(
+                "!document.querySelector('#stale').hidden && document.title.startsWith('(no response)')"
+            );
             Assert.Matches(
                 "^dcp is not responding. The data on this page is [0-9]+ s old",
                 await Page.EvaluateExpressionAsync<string>("document.querySelector('#stale').textContent")
@@ -315,11 +326,11 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             Pooler.Signal(Signals.Cont);
         }
 
-        await WaitAsync(
+        await WaitInPageAsync(
             "document.querySelector('#stale').hidden && document.querySelector('#state').textContent === 'active'"
         );
         Assert.Equal(0, await Pooler.StopAsync(Signals.Int));
-        await WaitAsync(
+        await WaitInPageAsync(
             "!document.querySelector('#stale').hidden && document.querySelector('#state').textContent === 'no response'"
         );
     }
@@ -329,28 +340,28 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     {
         await using var client = await Pooler.ConnectAsync();
         await OpenAsync(1000, "light", "anna");
-        await WaitAsync("document.querySelector('#pools td[data-label=state]')?.textContent === 'active'");
+        await WaitInPageAsync("document.querySelector('#pools td[data-label=state]')?.textContent === 'active'");
 
         await Page.FocusAsync("#pools button[aria-label='Pause app']");
         await Page.Keyboard.PressAsync("Enter");
-        await WaitAsync("document.querySelector('#confirm').open");
+        await WaitInPageAsync("document.querySelector('#confirm').open");
         await Page.FocusAsync("#confirm-yes");
         await Page.Keyboard.PressAsync("Enter");
 
-        await WaitAsync("document.querySelector('#pools td.warn')?.textContent === 'paused'");
+        await WaitInPageAsync("document.querySelector('#pools td.warn')?.textContent === 'paused'");
         await Pooler.WaitForLogAsync(": pause app");
         await Page.EvaluateExpressionAsync(
             "document.querySelector(\"#pools button[aria-label='Resume app']\").click()"
         );
-        await WaitAsync("document.querySelector('#pools td[data-label=state]')?.textContent === 'active'");
+        await WaitInPageAsync("document.querySelector('#pools td[data-label=state]')?.textContent === 'active'");
         Assert.Equal("1", await client.ScalarAsync("select 1"));
 
         await Page.TypeAsync("#filter", "in/gone");
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#targets tbody tr')].filter(row => !row.hidden).map(row => "
                 + "row.cells[0].textContent).join() === 'in/gone' && document.querySelector('#pools table').hidden"
         );
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#hour figure')].every(figure => / peak [0-9]/.test(figure.textContent))"
         );
         Assert.Empty(_errors);
@@ -360,21 +371,25 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     public async Task An_operator_drains_a_target_and_gives_it_another_weight_by_keyboard()
     {
         await OpenAsync(1280, "light", "anna");
-        await WaitAsync("document.querySelector(\"#targets button[aria-label='Weight in/here']\")");
+        await WaitInPageAsync("document.querySelector(\"#targets button[aria-label='Weight in/here']\")");
         await Page.FocusAsync("#targets button[aria-label='Weight in/here']");
         await Page.Keyboard.PressAsync("Enter");
-        await WaitAsync("document.querySelector('#confirm').open && document.activeElement.id === 'confirm-value'");
+        await WaitInPageAsync(
+            "document.querySelector('#confirm').open && document.activeElement.id === 'confirm-value'"
+        );
         await Page.Keyboard.TypeAsync("300");
         await Page.Keyboard.PressAsync("Enter");
-        await WaitAsync("document.querySelector('#message.bad')?.textContent.includes('the weight must be 0 to 256')");
+        await WaitInPageAsync(
+            "document.querySelector('#message.bad')?.textContent.includes('the weight must be 0 to 256')"
+        );
 
         await Page.EvaluateExpressionAsync(
             "document.querySelector(\"#targets button[aria-label='Weight in/here']\").click()"
         );
-        await WaitAsync("document.activeElement.id === 'confirm-value'");
+        await WaitInPageAsync("document.activeElement.id === 'confirm-value'");
         await Page.Keyboard.TypeAsync("7");
         await Page.Keyboard.PressAsync("Enter");
-        await WaitAsync(
+        await WaitInPageAsync(
             "[...document.querySelectorAll('#targets tbody tr')].some(row => "
                 + "row.textContent.startsWith('in/here') && [...row.cells].some(cell => cell.dataset.label === "
                 + "'weight' && cell.textContent === '7'))"
@@ -384,7 +399,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await Page.EvaluateExpressionAsync(
             "document.querySelector(\"#targets button[aria-label='Drain in/here']\").click()"
         );
-        await WaitAsync("document.querySelector(\"#targets button[aria-label='Ready in/here']\")");
+        await WaitInPageAsync("document.querySelector(\"#targets button[aria-label='Ready in/here']\")");
         Assert.Contains(
             "in|frontend|here|",
             (await Pooler.ConsoleAsync("SHOW TARGETS")).Lines.Single(line =>
@@ -395,18 +410,18 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await Page.EvaluateExpressionAsync(
             "document.querySelector(\"#targets button[aria-label='Ready in/here']\").click()"
         );
-        await WaitAsync("document.querySelector(\"#targets button[aria-label='Drain in/here']\")");
+        await WaitInPageAsync("document.querySelector(\"#targets button[aria-label='Drain in/here']\")");
         Assert.DoesNotContain(_errors, error => !error.Contains("409", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task A_wrong_password_admits_no_user_and_a_viewer_has_no_buttons()
     {
-        await Page.GoToAsync(Address);
+        await Page.GoToAsync(BaseUrl);
         await LogInAsync("ben", "wrong");
-        await WaitAsync("document.querySelector('#login-problem').textContent === 'wrong user or password'");
+        await WaitInPageAsync("document.querySelector('#login-problem').textContent === 'wrong user or password'");
         await LogInAsync("ben", Users.Password);
-        await WaitAsync(
+        await WaitInPageAsync(
             "!document.querySelector('#live').hidden && document.querySelectorAll('#summary dd').length > 0"
         );
 
@@ -428,7 +443,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             {
                 Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp);
                 sockets.Add(socket);
-                await socket.ConnectAsync(IPAddress.Loopback, _port, TestContext.Current.CancellationToken);
+                await socket.ConnectAsync(IPAddress.Loopback, _webPort, TestContext.Current.CancellationToken);
                 try
                 {
                     await socket.SendAsync(
@@ -438,35 +453,38 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                 }
                 catch (SocketException)
                 {
-                    // One too many: closed at once.
+                    // The connection exceeded the limit and was closed at once.
                 }
             }
 
             Assert.Equal("1", await client.ScalarAsync("select 1"));
 
-            // Those that are too many are accepted before they are closed, and the last of them may be on their way
-            // yet.
-            await Eventually.MatchAsync(() => Task.FromResult(CountOpenFiles()), open => open < 400, seconds: 10);
+            // Excess connections are accepted and then closed, and the last ones may still be open.
+            await Eventually.MatchAsync(
+                () => Task.FromResult(CountOpenFiles()),
+                openFiles => openFiles < 400,
+                seconds: 10
+            );
         }
         finally
         {
             sockets.ForEach(socket => socket.Dispose());
         }
 
-        await WaitForPageAsync("/ready", HttpStatusCode.OK);
+        await WaitForHttpStatusAsync("/ready", HttpStatusCode.OK);
     }
 
     [Fact]
     public async Task Readiness_ends_while_the_last_clients_are_waited_for()
     {
         await using var client = await Pooler.ConnectAsync();
-        await WaitForPageAsync("/health", HttpStatusCode.OK);
-        await WaitForPageAsync("/ready", HttpStatusCode.OK);
+        await WaitForHttpStatusAsync("/health", HttpStatusCode.OK);
+        await WaitForHttpStatusAsync("/ready", HttpStatusCode.OK);
 
         Pooler.Signal(Signals.Term);
 
-        await WaitForPageAsync("/ready", HttpStatusCode.ServiceUnavailable);
-        await WaitForPageAsync("/health", HttpStatusCode.OK);
+        await WaitForHttpStatusAsync("/ready", HttpStatusCode.ServiceUnavailable);
+        await WaitForHttpStatusAsync("/health", HttpStatusCode.OK);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         await client.CloseAsync();
         Assert.Equal(0, await Pooler.WaitForExitAsync());
@@ -480,13 +498,13 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await Page.EmulateMediaFeaturesAsync([
             new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = scheme },
         ]);
-        await Page.GoToAsync(Address);
+        await Page.GoToAsync(BaseUrl);
         await LogInAsync(user, Users.Password);
     }
 
     private async Task LogInAsync(string user, string password)
     {
-        await WaitAsync("!document.querySelector('#login').hidden");
+        await WaitInPageAsync("!document.querySelector('#login').hidden");
         await Page.EvaluateFunctionAsync(
             "(user, password) => { document.querySelector('#user').value = user; "
                 + "document.querySelector('#password').value = password; }",
@@ -497,7 +515,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await Page.Keyboard.PressAsync("Enter");
     }
 
-    private Task<IJSHandle> WaitAsync(string condition) =>
+    private Task<IJSHandle> WaitInPageAsync(string condition) =>
         Page.WaitForFunctionAsync($"() => Boolean({condition})", BrowserFixture.WaitOptions);
 
     private async Task SaveScreenshotAsync(string name)
@@ -509,8 +527,8 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             );
     }
 
-    /// <summary>Asks until the response is that, for half a minute at most.</summary>
-    private async Task WaitForPageAsync(string path, HttpStatusCode expected)
+    /// <summary>Polls a path until it returns the expected status, for half a minute at most.</summary>
+    private async Task WaitForHttpStatusAsync(string path, HttpStatusCode expected)
     {
         using HttpClient http = new();
         await Eventually.EqualAsync(
@@ -519,7 +537,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             {
                 try
                 {
-                    using var response = await http.GetAsync(Address + path, TestContext.Current.CancellationToken);
+                    using var response = await http.GetAsync(BaseUrl + path, TestContext.Current.CancellationToken);
                     return $"{response.StatusCode}";
                 }
                 catch (HttpRequestException exception)

@@ -5,10 +5,10 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Web;
 
-/// <summary>The page over TLS: who it says that it is, and how that changes without a restart.</summary>
+/// <summary>The web page over TLS, and the renewal of its certificate without a restart.</summary>
 public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Name = "page.example";
+    private const string HostName = "page.example";
 
     private readonly CertificateFiles _files = new();
     private readonly int _port = Ports.Reserve();
@@ -18,27 +18,27 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task A_renewed_certificate_is_picked_up_by_a_reload_and_a_broken_one_is_not()
     {
-        var (certificate, key) = _files.Issue(Name, addresses: "127.0.0.1");
+        var (certificate, key) = _files.Issue(HostName, addresses: "127.0.0.1");
         await using var pooler = await StartAsync(certificate, key);
-        using HttpsBrowser before = new(_files.Authority, _port);
+        using HttpsBrowser before = new(_files.AuthorityPath, _port);
         Assert.Equal("ready\n", await before.GetAsync("/ready"));
-        var first = before.Serial;
+        var firstSerial = before.Serial;
 
-        _files.Issue(Name, addresses: "127.0.0.1");
+        _files.Issue(HostName, addresses: "127.0.0.1");
         Assert.Equal("ready\n", await before.GetAsync("/ready"));
         (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
-        using HttpsBrowser after = new(_files.Authority, _port);
+        using HttpsBrowser after = new(_files.AuthorityPath, _port);
         Assert.Equal("ready\n", await after.GetAsync("/ready"));
-        Assert.NotEqual(first, after.Serial);
+        Assert.NotEqual(firstSerial, after.Serial);
 
         // Existing connections stay open.
         Assert.Equal("ready\n", await before.GetAsync("/ready"));
-        Assert.Equal(first, before.Serial);
+        Assert.Equal(firstSerial, before.Serial);
 
         await File.WriteAllTextAsync(certificate, "no certificate", TestContext.Current.CancellationToken);
         await pooler.ConsoleAsync("RELOAD");
         await pooler.WaitForLogAsync("[web]: ");
-        using HttpsBrowser last = new(_files.Authority, _port);
+        using HttpsBrowser last = new(_files.AuthorityPath, _port);
         Assert.Equal("ready\n", await last.GetAsync("/ready"));
         Assert.Equal(after.Serial, last.Serial);
     }
@@ -46,9 +46,9 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task The_page_speaks_http_2_over_tls_and_nothing_in_the_clear()
     {
-        var (certificate, key) = _files.Issue(Name, addresses: "127.0.0.1");
+        var (certificate, key) = _files.Issue(HostName, addresses: "127.0.0.1");
         await using var pooler = await StartAsync(certificate, key);
-        using HttpsBrowser browser = new(_files.Authority, _port);
+        using HttpsBrowser browser = new(_files.AuthorityPath, _port);
         Assert.Equal("ready\n", await browser.GetAsync("/ready"));
         Assert.Equal(HttpVersion.Version20, browser.Version);
 
@@ -107,7 +107,7 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
             };
         }
 
-        /// <summary>Of the certificate that the connection began with.</summary>
+        /// <summary>The serial number of the certificate from this connection's handshake.</summary>
         public string Serial { get; private set; } = "";
 
         public Version Version { get; private set; } = HttpVersion.Unknown;

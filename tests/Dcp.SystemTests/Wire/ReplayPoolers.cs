@@ -4,12 +4,12 @@ using Npgsql;
 namespace Dcp.SystemTests.Wire;
 
 /// <summary>
-/// One pooler for each pool mode, and a database for each and one that is asked directly. Scripts come one after
-/// another, each to an empty schema; in the pools they find the servers that others have left.
+/// One pooler for each pool mode, a database for each, and one for direct connections. Scripts run one after another,
+/// each on an empty schema, and reuse the servers of earlier scripts.
 /// </summary>
 public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
 {
-    internal const string Direct = "direct";
+    internal const string DirectMode = "direct";
 
     /// <summary>Transaction mode, with the messages of the client and of the server split at random places.</summary>
     internal const string Split = "split";
@@ -27,12 +27,12 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
         // The same authentication rules as in the database.
         var rules = _files["hba.conf"];
         await File.WriteAllLinesAsync(rules, PostgresOptions.HbaByUser, TestContext.Current.CancellationToken);
-        foreach (var mode in (string[])[Direct, Split, .. WireScript.EveryMode])
+        foreach (var mode in (string[])[DirectMode, Split, .. WireScript.EveryMode])
         {
             _databases[mode] = await postgres.CreateDatabaseAsync();
             _admins[mode] = await postgres.ConnectAsync(_databases[mode], Users.Admin);
             await _admins[mode].ExecuteAsync("set client_min_messages = error");
-            if (mode == Direct)
+            if (mode == DirectMode)
                 continue;
             var config = PoolerConfig.For(
                 postgres.Server,
@@ -62,21 +62,21 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
         _files.Dispose();
     }
 
-    internal int GetPort(string mode) => mode == Direct ? postgres.Port : _poolers[mode].Port;
+    internal int GetPort(string mode) => mode == DirectMode ? postgres.Port : _poolers[mode].Port;
 
     /// <summary>The database of a mode, without the tables that the script before has made.</summary>
-    internal async Task<string> EmptyDatabaseAsync(string mode, string before)
+    internal async Task<string> ResetDatabaseAsync(string mode, string setupSql)
     {
         var admin = _admins[mode];
         await admin.ExecuteAsync(
             "drop schema public cascade; create schema public; grant all on schema public to public"
         );
-        if (before.Length > 0)
-            await admin.ExecuteAsync(before);
+        if (setupSql.Length > 0)
+            await admin.ExecuteAsync(setupSql);
         return _databases[mode];
     }
 
-    /// <summary>Runs what asks the database itself only once.</summary>
+    /// <summary>Runs a script directly against the database once, and caches the response.</summary>
     internal async Task<string> GetDirectResponseAsync(string name, Func<Task<string>> run) =>
         _directResponses.TryGetValue(name, out var received) ? received : _directResponses[name] = await run();
 }

@@ -31,8 +31,8 @@ internal static class ResponseText
             : FormatRaw(body);
 
     /// <summary>
-    /// An error without the place in PostgreSQL's sources: it may be found by another message than in the client's own
-    /// session. Of a fatal one only the code counts: the texts of poolers are their own.
+    /// Formats an error without its source location, because through a pooler another message may raise it. Fatal
+    /// errors keep only severity and SQLSTATE, because poolers have their own texts.
     /// </summary>
     private static string FormatError(ReadOnlySpan<byte> body)
     {
@@ -50,7 +50,7 @@ internal static class ResponseText
         );
     }
 
-    /// <summary>Tables have other numbers in other databases.</summary>
+    /// <summary>Formats a RowDescription without table OIDs, which differ between databases.</summary>
     private static string FormatColumns(ReadOnlySpan<byte> body)
     {
         var copy = body.ToArray();

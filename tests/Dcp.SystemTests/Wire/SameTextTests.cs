@@ -13,7 +13,7 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
     /// For each case: the statement that changes a client's session, with {0} for the value, the clients' values, and
     /// the text that all prepare.
     /// </summary>
-    private static readonly Dictionary<string, (string Set, string[] Values, string Sql)> s_cases = new()
+    private static readonly Dictionary<string, (string SetSql, string[] Values, string Sql)> s_cases = new()
     {
         ["search_path"] = ("set search_path to {0}", ["a", "b"], "select * from t"),
         ["set local search_path"] = ("begin; set local search_path to {0}", ["a", "b"], "select * from t"),
@@ -99,7 +99,7 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task A_text_means_to_each_client_what_it_means_in_its_own_session(string name)
+    public async Task The_same_SQL_is_interpreted_with_each_client_s_own_settings(string name)
     {
         var direct = await RunScenarioAsync(name, postgres.Port);
         Assert.DoesNotContain("E ", direct, StringComparison.Ordinal);
@@ -110,7 +110,7 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
     /// <summary>The responses to all clients, two rounds of each.</summary>
     private async Task<string> RunScenarioAsync(string name, int port)
     {
-        var (set, values, sql) = s_cases[name];
+        var (setSql, values, sql) = s_cases[name];
         WireClient[] clients = [.. await Task.WhenAll(values.Select(_ => WireClient.ConnectAsync(port)))];
         foreach (var client in clients)
             Assert.True(await client.StartAsync(new WireScript { User = "postgres" }, _database));
@@ -119,10 +119,10 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
         {
             foreach (var (client, value) in clients.Zip(values))
             {
-                await SendMessagesAsync(client, Query(string.Format(null, set, value)));
+                await SendMessagesAsync(client, Query(string.Format(null, setSql, value)));
                 await SendMessagesAsync(client, Parse($"s{round}", sql), Describe($"s{round}"), Sync);
-                for (var old = 0; old <= round; old++)
-                    await SendMessagesAsync(client, Bind($"s{old}", parameters), Execute, Sync);
+                for (var earlierRound = 0; earlierRound <= round; earlierRound++)
+                    await SendMessagesAsync(client, Bind($"s{earlierRound}", parameters), Execute, Sync);
                 await SendMessagesAsync(client, Query("rollback"));
             }
         }
@@ -141,7 +141,7 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
     )
     {
         await client.SendMessagesAsync(step);
-        var (code, count) = GetAwaited(step);
+        var (code, count) = GetExpectedEnd(step);
         Assert.True(await client.ReadUntilAsync(code, count), string.Join('\n', client.Received));
     }
 }

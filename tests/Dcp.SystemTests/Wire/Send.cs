@@ -10,7 +10,7 @@ internal static class Send
 {
     internal static Action<IBufferWriter<byte>> Sync => FrontendMessages.WriteSync;
 
-    /// <summary>One that is not answered: the server is copying in.</summary>
+    /// <summary>A Sync that gets no response, because the server is in COPY IN mode.</summary>
     internal static Action<IBufferWriter<byte>> SyncInCopy { get; } = output => FrontendMessages.WriteSync(output);
 
     internal static Action<IBufferWriter<byte>> Flush => FrontendMessages.WriteFlush;
@@ -35,17 +35,17 @@ internal static class Send
         output => FrontendMessages.WriteBind(output, portal, name, [], [.. values.Select(Encoding.UTF8.GetBytes)], []);
 
     /// <summary>
-    /// Formats of parameters and results are given: 0 text, 1 binary. A value is null where it is null.
+    /// A Bind with explicit formats: 0 for text, 1 for binary. A null value is SQL NULL.
     /// </summary>
-    internal static Action<IBufferWriter<byte>> BindFormats(
+    internal static Action<IBufferWriter<byte>> BindWithFormats(
         string name,
         short[] formats,
         byte[]?[] values,
-        short[] results
-    ) => output => FrontendMessages.WriteBind(output, "", name, formats, values, results);
+        short[] resultFormats
+    ) => output => FrontendMessages.WriteBind(output, "", name, formats, values, resultFormats);
 
-    internal static Action<IBufferWriter<byte>> ExecutePortal(string portal, int rows = 0) =>
-        output => FrontendMessages.WriteExecute(output, Encoding.UTF8.GetBytes(portal), rows);
+    internal static Action<IBufferWriter<byte>> ExecutePortal(string portal, int maxRows = 0) =>
+        output => FrontendMessages.WriteExecute(output, Encoding.UTF8.GetBytes(portal), maxRows);
 
     internal static Action<IBufferWriter<byte>> DescribeNamedPortal(string portal) =>
         output => FrontendMessages.WriteDescribe(output, ObjectKind.Portal, Encoding.UTF8.GetBytes(portal));
@@ -65,15 +65,21 @@ internal static class Send
     internal static Action<IBufferWriter<byte>> CopyFail(string reason) =>
         output => FrontendMessages.WriteCopyFail(output, reason);
 
-    internal static Action<IBufferWriter<byte>> FunctionCall(int function, params string[] arguments) =>
+    internal static Action<IBufferWriter<byte>> FunctionCall(int functionOid, params string[] arguments) =>
         output =>
-            FrontendMessages.WriteFunctionCall(output, function, [], [.. arguments.Select(Encoding.UTF8.GetBytes)], 0);
+            FrontendMessages.WriteFunctionCall(
+                output,
+                functionOid,
+                [],
+                [.. arguments.Select(Encoding.UTF8.GetBytes)],
+                0
+            );
 
     /// <summary>
-    /// Nothing is said; the step waits for so many messages of a kind instead of for those that end its requests.
+    /// Sends nothing, but makes the step wait for a number of messages of this type instead of ReadyForQuery.
     /// </summary>
     internal static Action<IBufferWriter<byte>> WaitFor(BackendCode code, int count = 1) =>
-        new Awaited(code, count).Write;
+        new WaitMarker(code, count).Write;
 
     /// <summary>Bytes as they are.</summary>
     internal static Action<IBufferWriter<byte>> Raw(params byte[] bytes) => output => output.Write(bytes);
@@ -94,9 +100,9 @@ internal static class Send
     /// The message that ends a step: the last of its <see cref="WaitFor"/>, or one ReadyForQuery for each request that
     /// has one.
     /// </summary>
-    internal static (BackendCode Code, int Count) GetAwaited(Action<IBufferWriter<byte>>[] step)
+    internal static (BackendCode Code, int Count) GetExpectedEnd(Action<IBufferWriter<byte>>[] step)
     {
-        if (step.LastOrDefault(message => message.Target is Awaited)?.Target is Awaited awaited)
+        if (step.LastOrDefault(message => message.Target is WaitMarker)?.Target is WaitMarker awaited)
             return (awaited.Code, awaited.Count);
         return (BackendCode.ReadyForQuery, step.Count(EndsWithReadyForQuery));
     }
@@ -113,7 +119,7 @@ internal static class Send
                 or FrontendCode.FunctionCall;
     }
 
-    private sealed record Awaited(BackendCode Code, int Count)
+    private sealed record WaitMarker(BackendCode Code, int Count)
     {
         internal void Write(IBufferWriter<byte> output) => output.Write(ReadOnlySpan<byte>.Empty);
     }

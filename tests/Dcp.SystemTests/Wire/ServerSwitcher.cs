@@ -9,27 +9,27 @@ namespace Dcp.SystemTests.Wire;
 internal sealed class ServerSwitcher : IDisposable
 {
     private readonly WireClient[] _clients;
-    private int _holder;
+    private int _holderIndex;
 
     private ServerSwitcher(params WireClient[] clients) => _clients = clients;
 
     internal static async Task<ServerSwitcher> StartAsync(int port, string database)
     {
-        ServerSwitcher changer = new(
+        ServerSwitcher switcher = new(
             await WireClient.LogInAsync(port, database),
             await WireClient.LogInAsync(port, database)
         );
-        await changer.HoldAsync(changer._clients[0]);
-        return changer;
+        await switcher.HoldAsync(switcher._clients[0]);
+        return switcher;
     }
 
-    /// <summary>The other server is free after this, and the one that was is not.</summary>
+    /// <summary>Occupies the free server and releases the other one.</summary>
     internal async Task SwitchAsync()
     {
-        await HoldAsync(_clients[1 - _holder]);
-        await _clients[_holder].SendMessagesAsync(Send.Query("commit"));
-        await _clients[_holder].ReadUntilAsync(BackendCode.ReadyForQuery, 1);
-        _holder = 1 - _holder;
+        await HoldAsync(_clients[1 - _holderIndex]);
+        await _clients[_holderIndex].SendMessagesAsync(Send.Query("commit"));
+        await _clients[_holderIndex].ReadUntilAsync(BackendCode.ReadyForQuery, 1);
+        _holderIndex = 1 - _holderIndex;
     }
 
     public void Dispose()

@@ -20,7 +20,7 @@ internal sealed class WireClient : IDisposable
     private BackendLogin? _login;
     private Action<IBufferWriter<byte>>? _firstAuthResponse;
     private Splitter? _splitter;
-    private int _found;
+    private int _consumedCount;
 
     /// <summary>The received messages, in order.</summary>
     internal List<string> Received { get; } = [];
@@ -39,11 +39,13 @@ internal sealed class WireClient : IDisposable
         var client = await ConnectAsync(port);
         Assert.True(await client.StartAsync(new WireScript(), database), string.Join('\n', client.Received));
         client.Received.Clear();
-        client._found = 0;
+        client._consumedCount = 0;
         return client;
     }
 
-    /// <summary>The script's startup packet and its response. False: the connection is over.</summary>
+    /// <summary>
+    /// Sends the script's startup packet and reads the response. Returns false if the connection has ended.
+    /// </summary>
     internal async Task<bool> StartAsync(WireScript script, string database)
     {
         _login = script.Password is null
@@ -62,16 +64,16 @@ internal sealed class WireClient : IDisposable
         ArrayBufferWriter<byte> output = new();
         foreach (var message in messages)
             message(output);
-        // Read meanwhile: neither side takes megabytes that the other one does not read.
-        var sending = SendAsync(output.WrittenMemory);
-        while (!sending.IsCompleted)
+        // Reads while sending, because with megabytes in flight both sides would otherwise block.
+        var sendTask = SendAsync(output.WrittenMemory);
+        while (!sendTask.IsCompleted)
         {
             if (_socket.Available > 0 && !await ReceiveAsync(TestContext.Current.CancellationToken))
                 return false;
-            await Task.WhenAny(sending, Delay.PaceAsync(5));
+            await Task.WhenAny(sendTask, Delay.PaceAsync(5));
         }
 
-        return await sending >= 0 || await ReadUntilAsync(BackendCode.ReadyForQuery, int.MaxValue);
+        return await sendTask >= 0 || await ReadUntilAsync(BackendCode.ReadyForQuery, int.MaxValue);
     }
 
     /// <summary>
@@ -79,13 +81,13 @@ internal sealed class WireClient : IDisposable
     /// </summary>
     internal async Task<bool> ReadUntilAsync(BackendCode code, int count)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(60));
-        while (Received.Skip(_found).Count(line => line[0] == (char)code) < count)
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(60));
+        while (Received.Skip(_consumedCount).Count(line => line[0] == (char)code) < count)
         {
             try
             {
-                if (!await ReceiveAsync(limit.Token))
+                if (!await ReceiveAsync(timeout.Token))
                     return false;
             }
             catch (OperationCanceledException)
@@ -94,8 +96,8 @@ internal sealed class WireClient : IDisposable
             }
         }
 
-        Assert.InRange(Received.Skip(_found).Count(line => line[0] == (char)code), 0, count);
-        _found = Received.Count;
+        Assert.InRange(Received.Skip(_consumedCount).Count(line => line[0] == (char)code), 0, count);
+        _consumedCount = Received.Count;
         return true;
     }
 
@@ -119,16 +121,16 @@ internal sealed class WireClient : IDisposable
     }
 
     /// <summary>Receives at least one byte. False at the end of the connection, however it ended.</summary>
-    private async Task<bool> ReceiveAsync(CancellationToken limit)
+    private async Task<bool> ReceiveAsync(CancellationToken cancellation)
     {
         var length = 0;
         try
         {
-            length = await _socket.ReceiveAsync(_buffer, limit);
+            length = await _socket.ReceiveAsync(_buffer, cancellation);
         }
         catch (SocketException)
         {
-            // Reset, as some bytes of ours were not read: the end as well.
+            // The peer closed with unread input, so the connection was reset. That also counts as its end.
         }
 
         if (length == 0)

@@ -3,8 +3,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Wire;
 
 /// <summary>
-/// The same messages are sent to the database and, through the pooler, to the database: what comes back is the same,
-/// message for message.
+/// Sends the same messages directly and through the pooler. The responses must match, message for message.
 /// </summary>
 public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<ReplayPoolers>
 {
@@ -31,7 +30,7 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
     {
         var script = WireScripts.All[name];
         var direct = await poolers.GetDirectResponseAsync(name, async () =>
-            await RunScenarioAsync(script, ReplayPoolers.Direct)
+            await RunScenarioAsync(script, ReplayPoolers.DirectMode)
         );
         var received = await RunScenarioAsync(script, mode);
         Assert.True(direct == received, $"Directly:\n{direct}\n\nThrough the pooler:\n{received}");
@@ -39,24 +38,24 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
 
     private async Task<string> RunScenarioAsync(WireScript script, string mode)
     {
-        var database = await poolers.EmptyDatabaseAsync(mode, script.SetupSql);
+        var database = await poolers.ResetDatabaseAsync(mode, script.SetupSql);
         using var client = await WireClient.ConnectAsync(
             poolers.GetPort(mode),
             mode == ReplayPoolers.Split ? new Splitter(TestContext.Current.Test!.TestDisplayName) : null
         );
         if (await client.StartAsync(script, database))
         {
-            using var changer =
+            using var switcher =
                 mode is "transaction" or ReplayPoolers.Split && !script.PinsServer
                     ? await ServerSwitcher.StartAsync(poolers.GetPort(mode), database)
                     : null;
             foreach (var step in script.Steps)
             {
-                var (code, count) = Send.GetAwaited(step);
+                var (code, count) = Send.GetExpectedEnd(step);
                 if (!await client.SendMessagesAsync(step) || !await client.ReadUntilAsync(code, count))
                     break;
-                if (changer is not null && client.Received[^1] == "Z I")
-                    await changer.SwitchAsync();
+                if (switcher is not null && client.Received[^1] == "Z I")
+                    await switcher.SwitchAsync();
             }
         }
 

@@ -11,14 +11,14 @@ namespace Dcp.SystemTests.Wire;
 internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
 {
     internal static readonly string[] EveryMode = ["session", "transaction", "statement"];
-    internal static readonly string[] Transactions = ["session", "transaction"];
-    internal static readonly string[] Sessions = ["session"];
+    internal static readonly string[] SessionAndTransactionModes = ["session", "transaction"];
+    internal static readonly string[] SessionModeOnly = ["session"];
 
     /// <summary>
     /// Pool modes in which the pooler must behave like the database: statement pooling has no transactions, and only
     /// session pooling keeps every state.
     /// </summary>
-    internal string[] Modes { get; init; } = Transactions;
+    internal string[] Modes { get; init; } = SessionAndTransactionModes;
 
     /// <summary>The script's session state keeps the client on its server.</summary>
     internal bool PinsServer { get; init; }
@@ -28,14 +28,14 @@ internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
     /// <summary>The client's password, for any authentication method. Null: it does not know any method.</summary>
     internal string? Password { get; init; }
 
-    /// <summary>Sent in place of the first response to that.</summary>
+    /// <summary>Sent in place of the client's first authentication response.</summary>
     internal Action<IBufferWriter<byte>>? AuthResponse { get; init; }
 
-    /// <summary>Null: the script's own.</summary>
+    /// <summary>The database to log in to; null for the test's database.</summary>
     internal string? Database { get; init; }
 
-    /// <summary>Beyond user and database.</summary>
-    internal KeyValuePair<string, string>[] Startup { get; init; } = [];
+    /// <summary>Startup parameters other than user and database.</summary>
+    internal KeyValuePair<string, string>[] StartupParameters { get; init; } = [];
 
     /// <summary>Sent in place of a startup packet.</summary>
     internal Action<IBufferWriter<byte>>? CustomStartup { get; init; }
@@ -51,7 +51,7 @@ internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
             FrontendMessages.WriteStartupMessage(
                 output,
                 StartupCode.Protocol30,
-                [new("user", User), new("database", Database ?? database), .. Startup]
+                [new("user", User), new("database", Database ?? database), .. StartupParameters]
             );
     }
 }

@@ -23,13 +23,13 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2))
         );
-        var pooled = FlightsFixture.GetUri(pooler.Port, flights.Database);
-        var console = FlightsFixture.GetUri(pooler.Port, "pgbouncer", Users.Admin);
+        var pooledUri = FlightsFixture.GetUri(pooler.Port, flights.Database);
+        var consoleUri = FlightsFixture.GetUri(pooler.Port, "pgbouncer", Users.Admin);
         var run = await CompareAsync(
             "--targets",
-            $"direct={flights.Uri},pooled={pooled}",
+            $"direct={flights.Uri},pooled={pooledUri}",
             "--console",
-            $"pooled={console}",
+            $"pooled={consoleUri}",
             "-c",
             "4",
             "-i",
@@ -63,13 +63,13 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
         Assert.Equal([false, false, false, false, true, true], results.Select(r => r.PoolWait is not null));
         Assert.Equal([true, true, false, false, false, false], results.Select(r => r.IsControl));
         Assert.Single(results.Where(r => r.Round == 1).Select(r => r.Options["seed"]).Distinct());
-        using var compared = JsonDocument.Parse(
+        using var comparison = JsonDocument.Parse(
             await File.ReadAllTextAsync(Path.Combine(_directory, "compare.json"), TestContext.Current.CancellationToken)
         );
-        var targets = compared.RootElement.GetProperty("targets");
+        var targets = comparison.RootElement.GetProperty("targets");
         Assert.Equal(2, targets.GetArrayLength());
         Assert.True(targets[1].GetProperty("cyclesPerSecond").TryGetProperty("improvementPercent", out _));
-        Assert.False(compared.RootElement.TryGetProperty("partial", out _));
+        Assert.False(comparison.RootElement.TryGetProperty("partial", out _));
         Assert.True(File.Exists(Path.Combine(_directory, "compare.csv")));
         Assert.All(Directory.GetFiles(_directory), f =>
             Assert.DoesNotContain("sesame", File.ReadAllText(f), StringComparison.Ordinal)
@@ -78,7 +78,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     }
 
     [Fact]
-    public async Task A_target_that_fails_leaves_the_others_their_stats()
+    public async Task A_failed_target_does_not_discard_the_stats_of_the_others()
     {
         var run = await CompareAsync(
             "--targets",
@@ -111,7 +111,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
             TestContext.Current.CancellationToken
         );
         var run = await Tool.RunAsync(
-            await DcpBinary.PathAsync(),
+            await DcpBinary.GetPathAsync(),
             [
                 "workload",
                 "compare",
@@ -138,12 +138,12 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     }
 
     [Fact]
-    public async Task An_interruption_leaves_the_rounds_that_are_over()
+    public async Task An_interruption_keeps_the_completed_rounds()
     {
         var uri = flights.Uri + "&application_name=interrupted";
         ProcessStartInfo info = new(
-            await DcpBinary.PathAsync(),
-            Arguments("--targets", $"one={uri},two={uri}", "-d", "1", "--warmup", "0", "--rounds", "1000")
+            await DcpBinary.GetPathAsync(),
+            BuildArguments("--targets", $"one={uri},two={uri}", "-d", "1", "--warmup", "0", "--rounds", "1000")
         )
         {
             RedirectStandardOutput = true,
@@ -154,7 +154,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
             && !line.StartsWith("round 2 of 1000, ", StringComparison.Ordinal)
         )
         {
-            // Three runs of each round, until one of the second is over.
+            // Skips output until the first run of round 2 has finished.
         }
 
         Signals.Send(run.Id, Signals.Int);
@@ -174,9 +174,9 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
         Assert.True(File.Exists(Path.Combine(_directory, "flights.one.r1.run.json")));
     }
 
-    private string[] Arguments(params string[] arguments) =>
+    private string[] BuildArguments(params string[] arguments) =>
         ["workload", "compare", "flights", "--args", FastArguments, "--pause", "0", "--out", _directory, .. arguments];
 
     private async Task<ToolResult> CompareAsync(params string[] arguments) =>
-        await Tool.RunAsync(await DcpBinary.PathAsync(), Arguments(arguments));
+        await Tool.RunAsync(await DcpBinary.GetPathAsync(), BuildArguments(arguments));
 }

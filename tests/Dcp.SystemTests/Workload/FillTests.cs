@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Workload;
 
 public sealed class FillTests(PostgresFixture postgres)
 {
-    private const string Base = """
+    private const string BaseSchemaSql = """
         CREATE TABLE people (
             id bigserial PRIMARY KEY, email text UNIQUE NOT NULL, name varchar(12) NOT NULL, born date, boss bigint REFERENCES people,
             score numeric(4, 2) NOT NULL CHECK (score >= 0), settings jsonb NOT NULL DEFAULT '{}', tags text[] NOT NULL);
@@ -16,7 +16,7 @@ public sealed class FillTests(PostgresFixture postgres)
             status text NOT NULL CHECK (status IN ('new', 'paid', 'sent')), total int GENERATED ALWAYS AS (1 + 1) STORED);
         """;
 
-    private const string Shop = """
+    private const string ShopSchemaSql = """
         CREATE TYPE mood AS ENUM ('calm', 'it''s fine');
         CREATE DOMAIN code AS varchar(6) NOT NULL;
         CREATE TABLE "Order line" (
@@ -38,11 +38,11 @@ public sealed class FillTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Tables_get_rows_that_their_keys_and_checks_allow_and_keep_those_that_they_have()
+    public async Task Fill_respects_constraints_and_skips_tables_that_have_rows()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
-        await connection.ExecuteAsync(Base + Shop);
+        await connection.ExecuteAsync(BaseSchemaSql + ShopSchemaSql);
 
         var progress = await FillAsync(
             FlightsFixture.GetUri(postgres.Port, database, Users.Admin),

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Workload;
 /// <summary>A database with flight schedules in it, for the tests of one class.</summary>
 public sealed class FlightsFixture(PostgresFixture postgres) : IAsyncLifetime
 {
-    public const int Flights = 4_000;
+    public const int FlightCount = 4_000;
 
     /// <summary>URI with a user who needs a password; the password contains characters that must be escaped.</summary>
     public string Uri { get; private set; } = "";
@@ -17,7 +17,7 @@ public sealed class FlightsFixture(PostgresFixture postgres) : IAsyncLifetime
     {
         Database = await postgres.CreateDatabaseAsync();
         Uri = GetUri(postgres.Port, Database);
-        await InitAsync(Uri, Flights);
+        await InitAsync(Uri, FlightCount);
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

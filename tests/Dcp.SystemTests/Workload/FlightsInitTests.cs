@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Workload;
 public sealed class FlightsInitTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Every_flight_has_its_companions_and_each_combination_is_used_once()
+    public async Task Every_flight_has_its_related_rows_and_a_unique_airline_route_and_plane()
     {
         var database = await postgres.CreateDatabaseAsync();
         await FlightsFixture.InitAsync(FlightsFixture.GetUri(postgres.Port, database), 4_000);

@@ -5,7 +5,7 @@ using Dcp.Workload.Running.Workers;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>
-/// Workers as tasks of this process, over real pipes: what they do is the same, and no program has to be built.
+/// Workers as tasks of this process, over real pipes: they behave like worker processes, but need no built executable.
 /// </summary>
 /// <param name="lag">Each worker starts this much later than the one before it.</param>
 internal sealed class InProcessLauncher(TimeSpan lag = default) : IWorkerLauncher

@@ -4,11 +4,11 @@ using Dcp.Workload.Running;
 
 namespace Dcp.SystemTests.Workload;
 
-/// <summary>All connections are there before the clock starts, in a database that allows few.</summary>
+/// <summary>A run opens all connections before its clock starts. Tested with a low connection limit.</summary>
 [Trait("Category", "Tools")]
 public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<FlightsFixture>
 {
-    private const int Allowed = 5;
+    private const int ConnectionLimit = 5;
 
     private RunOptions Options =>
         new()
@@ -16,7 +16,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
             Workload = "flights",
             Uri = flights.Uri,
             Arguments = new Dictionary<string, string> { ["delay"] = "1", ["batch_size"] = "4" },
-            Connections = 2 * Allowed,
+            Connections = 2 * ConnectionLimit,
             Workers = 2,
             Iterations = 40,
             // The first worker could take all connections before the second has one.
@@ -26,18 +26,18 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
     [Fact]
     public async Task No_cycle_begins_before_the_last_connection_is_open()
     {
-        await LimitAsync(Allowed);
-        Progress progress = new(this);
+        await SetConnectionLimitAsync(ConnectionLimit);
+        LimitRaiser progress = new(this);
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
             Options,
             progress,
             TestContext.Current.CancellationToken
         );
-        await progress.Raised!;
+        await progress.RaiseTask!;
 
         Assert.Null(result.Partial);
         Assert.Equal((0, 40), (progress.CyclesBefore, result.Operations[0].Count));
-        Assert.Equal(2 * Allowed, result.Connect.Count);
+        Assert.Equal(2 * ConnectionLimit, result.Connect.Count);
         Assert.Equal(["__connect__"], result.Errors.Select(e => e.Operation).Distinct());
         Assert.True(result.StartTime >= progress.RaisedAt, "the clock ran while connections were missing");
     }
@@ -45,8 +45,8 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
     [Fact]
     public async Task An_error_reports_how_many_connections_could_be_opened()
     {
-        await LimitAsync(Allowed);
-        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
+        await SetConnectionLimitAsync(ConnectionLimit);
+        var error = await Assert.ThrowsAsync<ExternalFailureException>(() =>
             new WorkloadRunner(TimeProvider.System).RunAsync(
                 Options with
                 {
@@ -58,15 +58,15 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
         );
 
         Assert.Matches(
-            $"^[0-{Allowed}] of {2 * Allowed} connections opened, run not started: timed out after 9.5 s; too many connections for database .*53300",
-            failed.Message
+            $"^[0-{ConnectionLimit}] of {2 * ConnectionLimit} connections opened, run not started: timed out after 9.5 s; too many connections for database .*53300",
+            error.Message
         );
     }
 
     [Fact]
     public async Task With_a_ramp_clients_do_not_wait_for_each_other()
     {
-        await LimitAsync(Allowed);
+        await SetConnectionLimitAsync(ConnectionLimit);
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
             Options with
             {
@@ -82,7 +82,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
     [Fact]
     public async Task Cycles_of_the_warm_up_do_not_count()
     {
-        await LimitAsync(-1);
+        await SetConnectionLimitAsync(-1);
         await using var connection = await flights.ConnectAsync();
         var before = await connection.ScalarAsync("select clock_timestamp()::text");
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
@@ -106,18 +106,18 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
         Assert.Equal("3.5", result.Options["warmup"]);
     }
 
-    private async Task LimitAsync(int connections)
+    private async Task SetConnectionLimitAsync(int connections)
     {
         await using var connection = await flights.ConnectAsync();
 
-        // The administrator's own connection is not held to it, but counts.
+        // The administrator's own connection is exempt from the limit, but counts towards it.
         await connection.ExecuteAsync($"alter database \"{flights.Database}\" connection limit {connections}");
     }
 
     /// <summary>Allows all connections once no more can be opened.</summary>
-    private sealed class Progress(OpeningTests tests) : IProgress<RunProgress>
+    private sealed class LimitRaiser(OpeningTests tests) : IProgress<RunProgress>
     {
-        public Task? Raised { get; private set; }
+        public Task? RaiseTask { get; private set; }
 
         public DateTimeOffset RaisedAt { get; private set; }
 
@@ -125,12 +125,12 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
 
         public void Report(RunProgress value)
         {
-            if (Raised is not null || value.OpenConnections < Allowed)
+            if (RaiseTask is not null || value.OpenConnections < ConnectionLimit)
                 return;
             Assert.Equal(RunPhase.Opening, value.Phase);
             CyclesBefore = value.Cycles;
             RaisedAt = TimeProvider.System.GetUtcNow();
-            Raised = tests.LimitAsync(-1);
+            RaiseTask = tests.SetConnectionLimitAsync(-1);
         }
     }
 }

@@ -4,22 +4,24 @@ using Dcp.Workload.Running;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>
-/// Restarts the server once cycles have ended, and ends the run once more have and every client has its connection
-/// again. A report may be older than the loss of the connections that it counts, so several in a row have to say so.
+/// Restarts the server after the first cycles, and stops the run when all clients have reconnected and completed more.
+/// A report may predate the restart, so several healthy reports in a row are required.
 /// </summary>
 internal sealed class RestartOnce(PostgresServer server, int connections, CancellationTokenSource stop)
     : IProgress<RunProgress>
 {
     private const int RequiredReports = 5;
 
-    private bool _isBack;
+    private bool _hasRestarted;
     private int _healthyReports;
 
-    /// <summary>A guard for a run that <see cref="RestartOnce"/> ends: for a server that does not come back.</summary>
+    /// <summary>
+    /// The time limit of a run that <see cref="RestartOnce"/> stops, in case the server does not come back.
+    /// </summary>
     public static TimeSpan MaxDuration { get; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>As after a power cut, instead of a stop.</summary>
-    public bool Kills { get; init; }
+    /// <summary>Kills the server, as a power cut would, instead of stopping it.</summary>
+    public bool KillsServer { get; init; }
 
     public Task? Completion { get; private set; }
 
@@ -31,7 +33,7 @@ internal sealed class RestartOnce(PostgresServer server, int connections, Cancel
     {
         if (Completion is null && value.Cycles > 0)
             Completion = RunAsync();
-        if (!Volatile.Read(ref _isBack))
+        if (!Volatile.Read(ref _hasRestarted))
             CyclesBefore = value.Cycles;
         else if (value.OpenConnections != connections || value.Cycles <= CyclesBefore)
             _healthyReports = 0;
@@ -42,8 +44,8 @@ internal sealed class RestartOnce(PostgresServer server, int connections, Cancel
 
     private async Task RunAsync()
     {
-        await (Kills ? server.KillAsync() : server.StopAsync());
+        await (KillsServer ? server.KillAsync() : server.StopAsync());
         await server.RestartAsync();
-        Volatile.Write(ref _isBack, true);
+        Volatile.Write(ref _hasRestarted, true);
     }
 }

@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Workload;
 
-/// <summary>Looking into a real PostgreSQL while something is done there.</summary>
+/// <summary>Samples the statistics of a real PostgreSQL while it runs statements.</summary>
 [Trait("Category", "Tools")]
 public sealed class RunSamplingTests : IAsyncLifetime
 {
@@ -50,7 +50,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
             await WaitForSamplesAsync(3);
             await ExecuteAsync(connection, "commit");
 
-            var result = await sampling.AddToAsync(Empty(start, DateTimeOffset.UtcNow));
+            var result = await sampling.AddToAsync(CreateEmptyResult(start, DateTimeOffset.UtcNow));
 
             var insert = Assert.Single(result.Statements, one => one.Text == "insert into numbers values ($1, $2)");
             Assert.Equal((100, 100), (insert.Calls, insert.Rows));
@@ -85,7 +85,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
                 MetricTable.SessionsBeyondCores,
                 MetricTable.WaitsNone,
                 MetricTable.HostCpu,
-                MetricTable.LoadCpu,
+                MetricTable.GeneratorCpu,
             ];
             Assert.Empty(expected.Except(actual));
             Assert.Contains("track_wal_io_timing = on", result.Options["server"], StringComparison.Ordinal);
@@ -98,11 +98,11 @@ public sealed class RunSamplingTests : IAsyncLifetime
     /// </summary>
     private async Task WaitForSamplesAsync(int count)
     {
-        const string Last = """
+        const string LastSampleSql = """
             select query_start::text from pg_stat_activity
             where application_name = 'dcp sampler' and state = 'idle' and query like '%pg_stat_statements(false)%group by queryid%'
             """;
-        await using NpgsqlConnection watch = new(
+        await using NpgsqlConnection monitor = new(
             new NpgsqlConnectionStringBuilder
             {
                 Host = "127.0.0.1",
@@ -114,19 +114,19 @@ public sealed class RunSamplingTests : IAsyncLifetime
                 Timeout = 60,
             }.ConnectionString
         );
-        await watch.OpenAsync(Cancellation);
-        await using NpgsqlCommand command = new(Last, watch);
+        await monitor.OpenAsync(Cancellation);
+        await using NpgsqlCommand command = new(LastSampleSql, monitor);
 
-        // The first that is seen may be over already.
-        HashSet<string> actual = [];
+        // The first sample seen may predate this call, so it does not count.
+        HashSet<string> sampleTimes = [];
         await Eventually.TrueAsync(
             async () =>
             {
                 if (await command.ExecuteScalarAsync(Cancellation) is string moment)
-                    actual.Add(moment);
-                return actual.Count > count;
+                    sampleTimes.Add(moment);
+                return sampleTimes.Count > count;
             },
-            () => $"{actual.Count} samples"
+            () => $"{sampleTimes.Count} samples"
         );
     }
 
@@ -136,7 +136,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
         await command.ExecuteNonQueryAsync(Cancellation);
     }
 
-    private static RunResult Empty(DateTimeOffset start, DateTimeOffset end)
+    private static RunResult CreateEmptyResult(DateTimeOffset start, DateTimeOffset end)
     {
         OperationResult emptyOperation = new("__connect__", 0, 0, 0, 0, 0, 0, 0, 0, "");
         return new RunResult

@@ -4,7 +4,7 @@ using Dcp.Workload.Results;
 
 namespace Dcp.SystemTests.Workload;
 
-/// <summary>The verbs, as a user calls them.</summary>
+/// <summary>The <c>dcp workload</c> commands, run as a user would.</summary>
 [Trait("Category", "Tools")]
 public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture postgres)
     : IClassFixture<FlightsFixture>,
@@ -19,7 +19,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [Fact]
     public async Task A_run_prints_and_keeps_its_results_and_no_password()
     {
-        var run = await DcpAsync(
+        var run = await RunWorkloadAsync(
             "run",
             "flights",
             "--uri",
@@ -63,7 +63,17 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [Fact]
     public async Task The_json_option_prints_only_JSON()
     {
-        var run = await DcpAsync("run", "flights", "--uri", flights.Uri, "-i", "1", "--args", FastArguments, "--json");
+        var run = await RunWorkloadAsync(
+            "run",
+            "flights",
+            "--uri",
+            flights.Uri,
+            "-i",
+            "1",
+            "--args",
+            FastArguments,
+            "--json"
+        );
         var file = Path.Combine(_directory, "x.run.json");
         await File.WriteAllTextAsync(file, run.EnsureSuccess().Output, TestContext.Current.CancellationToken);
 
@@ -75,7 +85,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     {
         foreach (var name in (string[])["f1.csv", "f1.txt"])
             File.CreateSymbolicLink(Path.Combine(_directory, name), "/dev/full");
-        var run = await DcpAsync(
+        var run = await RunWorkloadAsync(
             "run",
             "flights",
             "--uri",
@@ -106,7 +116,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     {
         var file = Path.Combine(_directory, "args.json");
         await File.WriteAllTextAsync(file, "delay: 3", TestContext.Current.CancellationToken);
-        var run = await DcpAsync("run", "flights", "--uri", flights.Uri, "--args", file);
+        var run = await RunWorkloadAsync("run", "flights", "--uri", flights.Uri, "--args", file);
 
         Assert.Equal(
             (1, true),
@@ -120,7 +130,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [Fact]
     public async Task Levels_are_printed_one_by_one()
     {
-        var run = await DcpAsync(
+        var run = await RunWorkloadAsync(
             "run",
             "flights",
             "--uri",
@@ -196,7 +206,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [Fact]
     public async Task The_list_names_every_argument()
     {
-        var list = await DcpAsync("list");
+        var list = await RunWorkloadAsync("list");
 
         Assert.All((string[])["flights", "schedule_freq", "batch_size", "txn_pooling"], n =>
             Assert.Contains(n, list.EnsureSuccess().Output, StringComparison.Ordinal)
@@ -206,7 +216,14 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [Fact]
     public async Task Init_reports_when_there_is_nothing_to_do()
     {
-        var init = await DcpAsync("init", "flights", "--uri", flights.Uri, "--flights", $"{FlightsFixture.Flights}");
+        var init = await RunWorkloadAsync(
+            "init",
+            "flights",
+            "--uri",
+            flights.Uri,
+            "--flights",
+            $"{FlightsFixture.FlightCount}"
+        );
 
         Assert.Equal("4,000 flights are already loaded: nothing to do", init.EnsureSuccess().Lines[0]);
     }
@@ -273,7 +290,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
     private async Task AssertFailsAsync(int exitCode, string expectedError, string[] arguments)
     {
-        var result = await DcpAsync([
+        var result = await RunWorkloadAsync([
             .. arguments.Select(a =>
                 a.Replace("{uri}", flights.Uri, StringComparison.Ordinal)
                     .Replace("{port}", $"{postgres.Port}", StringComparison.Ordinal)
@@ -290,7 +307,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [Theory]
     [InlineData(Signals.Int)]
     [InlineData(Signals.Term)]
-    public async Task A_signal_ends_the_workers_and_keeps_what_there_is(int signal)
+    public async Task A_signal_ends_the_workers_and_keeps_partial_results(int signal)
     {
         using var run = await StartAsync(
             "run",
@@ -309,7 +326,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             _directory
         );
         var output = run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var workers = await GetWorkerPidsAsync(run, count: 2);
+        var workerPids = await GetWorkerPidsAsync(run, count: 2);
         await using (var connection = await flights.ConnectAsync())
         {
             while (
@@ -326,7 +343,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         Assert.Equal(128 + signal, run.ExitCode);
         Assert.Matches("partial +interrupted", await output);
         Assert.Equal("interrupted", RunResultFile.Read(Path.Combine(_directory, "s1.run.json")).Partial);
-        Assert.All(workers, w => Assert.False(Directory.Exists($"/proc/{w}"), $"worker {w} is still there"));
+        Assert.All(workerPids, w => Assert.False(Directory.Exists($"/proc/{w}"), $"worker {w} is still there"));
     }
 
     [Fact]
@@ -344,10 +361,10 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "--args",
             FastArguments
         );
-        var workers = await GetWorkerPidsAsync(run, count: 2);
+        var workerPids = await GetWorkerPidsAsync(run, count: 2);
         run.Kill();
 
-        await Eventually.TrueAsync(() => !workers.Any(w => Directory.Exists($"/proc/{w}")));
+        await Eventually.TrueAsync(() => !workerPids.Any(w => Directory.Exists($"/proc/{w}")));
     }
 
     [Fact]
@@ -371,10 +388,10 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         );
         var output = run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         var error = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var workers = await GetWorkerPidsAsync(run, count: 2);
+        var workerPids = await GetWorkerPidsAsync(run, count: 2);
         await using (var connection = await flights.ConnectAsync())
         {
-            // Many cycles of both workers.
+            // Waits until both workers have run many cycles.
             var before = await connection.ScalarAsync("select now()::text");
             while (
                 await connection.ScalarAsync($"select count(*) > 200 from flight_status where updated_at > '{before}'")
@@ -383,7 +400,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
                 Assert.False(run.HasExited);
         }
 
-        Signals.Send(workers[0], Signals.Kill);
+        Signals.Send(workerPids[0], Signals.Kill);
         await run.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(3, run.ExitCode);
@@ -392,7 +409,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task A_worker_holds_more_connections_than_most_shells_allow_files()
+    public async Task A_worker_opens_more_connections_than_the_soft_file_limit()
     {
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("max_client_conn", 500), ("default_pool_size", 4))
@@ -404,7 +421,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
                 "-c",
                 "ulimit -Sn 128; exec \"$@\"",
                 "sh",
-                await DcpBinary.PathAsync(),
+                await DcpBinary.GetPathAsync(),
                 "workload",
                 "run",
                 "flights",
@@ -424,12 +441,12 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         Assert.Matches("errors +0\n", run.Output);
     }
 
-    private static async Task<ToolResult> DcpAsync(params string[] arguments) =>
-        await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", .. arguments]);
+    private static async Task<ToolResult> RunWorkloadAsync(params string[] arguments) =>
+        await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", .. arguments]);
 
     private static async Task<Process> StartAsync(params string[] arguments)
     {
-        ProcessStartInfo info = new(await DcpBinary.PathAsync(), ["workload", .. arguments])
+        ProcessStartInfo info = new(await DcpBinary.GetPathAsync(), ["workload", .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -3,7 +3,7 @@ using Dcp.Workload.Workloads;
 
 namespace Dcp.SystemTests.Workload;
 
-/// <summary>Every workload by the program itself, as it is shipped.</summary>
+/// <summary>Runs every workload with the dcp executable.</summary>
 [Trait("Category", "Tools")]
 public sealed class WorkloadProgramTests(PostgresFixture postgres)
 {
@@ -14,24 +14,24 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
     public async Task A_workload_is_made_run_and_verified(string name)
     {
         var uri = FlightsFixture.GetUri(postgres.Port, await postgres.CreateDatabaseAsync());
-        var size = name == "flights" ? "--flights" : "--events";
+        var sizeOption = name == "flights" ? "--flights" : "--events";
         var arguments =
             name == "flights"
                 ? """{"delay": 0, "batch_size": 4, "generate_freq": 50, "update_freq": 50, "lookup_freq": 50, "search_freq": 50}"""
                 : """{"delay": 0, "max_batch_size": 20}""";
 
-        (await DcpAsync("init", name, "--uri", uri, size, "100")).EnsureSuccess();
+        (await RunWorkloadAsync("init", name, "--uri", uri, sizeOption, "100")).EnsureSuccess();
         Assert.StartsWith(
             "100 ",
-            (await DcpAsync("init", name, "--uri", uri, size, "100")).EnsureSuccess().Lines[0],
+            (await RunWorkloadAsync("init", name, "--uri", uri, sizeOption, "100")).EnsureSuccess().Lines[0],
             StringComparison.Ordinal
         );
         Assert.StartsWith(
             "dropping the existing tables",
-            (await DcpAsync("init", name, "--uri", uri, size, "100", "--fresh")).EnsureSuccess().Lines[0],
+            (await RunWorkloadAsync("init", name, "--uri", uri, sizeOption, "100", "--fresh")).EnsureSuccess().Lines[0],
             StringComparison.Ordinal
         );
-        var run = await DcpAsync(
+        var run = await RunWorkloadAsync(
             "run",
             name,
             "--uri",
@@ -47,7 +47,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
             arguments
         );
         Assert.Matches("errors +0\n", run.EnsureSuccess().Output);
-        var verified = await DcpAsync("verify", name, "--uri", uri);
+        var verified = await RunWorkloadAsync("verify", name, "--uri", uri);
         Assert.All(verified.EnsureSuccess().Lines, line => Assert.StartsWith("ok: ", line, StringComparison.Ordinal));
     }
 
@@ -65,7 +65,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
             """,
             TestContext.Current.CancellationToken
         );
-        var run = await DcpAsync(
+        var run = await RunWorkloadAsync(
             "run",
             script,
             "--uri",
@@ -87,7 +87,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
     [Fact]
     public async Task The_list_shows_every_workload_with_its_arguments_defaults_and_allowed_values()
     {
-        var list = (await DcpAsync("list")).EnsureSuccess().Output;
+        var list = (await RunWorkloadAsync("list")).EnsureSuccess().Output;
 
         foreach (var workload in WorkloadRegistry.All)
         {
@@ -104,12 +104,12 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
         Assert.Contains("FILE.sql", list, StringComparison.Ordinal);
         Assert.StartsWith(
             "train-text: ",
-            (await DcpAsync("list", "train-text")).EnsureSuccess().Output,
+            (await RunWorkloadAsync("list", "train-text")).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
-        Assert.Equal(1, (await DcpAsync("list", "trains")).ExitCode);
+        Assert.Equal(1, (await RunWorkloadAsync("list", "trains")).ExitCode);
     }
 
-    private static async Task<ToolResult> DcpAsync(params string[] arguments) =>
-        await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", .. arguments]);
+    private static async Task<ToolResult> RunWorkloadAsync(params string[] arguments) =>
+        await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", .. arguments]);
 }

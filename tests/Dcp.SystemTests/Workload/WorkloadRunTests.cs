@@ -30,7 +30,14 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     [InlineData(false, false)]
     public async Task Every_cycle_and_each_of_its_steps_is_counted(bool prepare, bool autocommit)
     {
-        var result = await RunAsync(Options with { Iterations = 43, Prepare = prepare, Autocommit = autocommit });
+        var result = await RunAsync(
+            Options with
+            {
+                Iterations = 43,
+                PreparesStatements = prepare,
+                Autocommit = autocommit,
+            }
+        );
 
         Assert.Null(result.Partial);
         Assert.Equal(
@@ -61,15 +68,15 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     [Fact]
     public async Task Clients_come_and_go_as_a_schedule_says_and_those_that_stay_keep_their_connections()
     {
-        var second = TimeSpan.FromSeconds(1);
+        var oneSecond = TimeSpan.FromSeconds(1);
         var result = await RunAsync(
             Options with
             {
                 Schedule =
                 [
-                    new LoadPhase(2, null, TimeSpan.Zero, 4 * second),
-                    new LoadPhase(5, 20, TimeSpan.Zero, 4 * second),
-                    new LoadPhase(0, null, TimeSpan.Zero, second),
+                    new LoadPhase(2, null, TimeSpan.Zero, 4 * oneSecond),
+                    new LoadPhase(5, 20, TimeSpan.Zero, 4 * oneSecond),
+                    new LoadPhase(0, null, TimeSpan.Zero, oneSecond),
                 ],
             }
         );
@@ -131,9 +138,9 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     {
         await using var connection = await flights.ConnectAsync();
         // The database may still run the last statement of a client that another test has cut off.
-        const string others =
+        const string otherSessionsSql =
             $"select count(*) from pg_stat_activity where datname = current_database() and usename = '{Users.Scram}'";
-        while (await connection.ScalarAsync(others) != "0")
+        while (await connection.ScalarAsync(otherSessionsSql) != "0")
             await Task.Yield();
         var before = await connection.ScalarAsync("select max(updated_at)::text from flights");
         await RunAsync(
@@ -156,7 +163,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task Connections_that_reach_their_age_are_opened_again_and_that_is_no_loss()
+    public async Task Expired_connections_are_reopened_without_counting_as_reconnects()
     {
         var result = await RunAsync(
             Options with
@@ -199,7 +206,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task An_interrupted_run_gives_what_it_has_and_says_so()
+    public async Task An_interrupted_run_returns_a_partial_result()
     {
         using CancellationTokenSource stop = new();
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
@@ -218,7 +225,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         var uri = flights.Uri + "&application_name=lossy";
         await using var connection = await flights.ConnectAsync();
 
-        // No cycle ends before one was hit in the midst of it.
+        // The lock blocks the cycles, so that a connection is killed in the middle of one.
         await using var holder = await flights.ConnectAsync();
         await holder.ExecuteAsync("begin; lock table flight_status");
         var run = RunAsync(Options with { Uri = uri, Iterations = 50 });
@@ -304,7 +311,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         }
         catch (ExternalFailureException e)
         {
-            // Where nothing was done at all before that, there is no result.
+            // If no work was done before the error, the run throws instead of returning a result.
             output = e.Message;
         }
 
@@ -323,7 +330,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
                 Uri = FlightsFixture.GetUri(pooler.Port, flights.Database),
                 ConsoleUri = FlightsFixture.GetUri(pooler.Port, "pgbouncer", Users.Admin),
                 Target = "managed",
-                Prepare = false,
+                PreparesStatements = false,
                 Connections = 8,
                 Iterations = 200,
             }
@@ -339,15 +346,15 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     public async Task A_schedule_of_levels_gives_each_its_stats_and_their_sum()
     {
         // Each level has to see each operation, however few cycles it has.
-        Dictionary<string, string> always = new(FastArguments);
+        Dictionary<string, string> allStepsArguments = new(FastArguments);
         foreach (
             var step in (string[])["schedule", "status", "inventory", "price", "generate", "update", "lookup", "search"]
         )
-            always[$"{step}_freq"] = "100";
+            allStepsArguments[$"{step}_freq"] = "100";
         var result = await RunAsync(
             Options with
             {
-                Arguments = always,
+                Arguments = allStepsArguments,
                 Steps = [2, 4, 1],
                 Duration = TimeSpan.FromSeconds(3),
             }
@@ -368,7 +375,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task Levels_that_cannot_be_reached_leave_the_others()
+    public async Task An_unreachable_level_keeps_the_results_of_earlier_levels()
     {
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("max_client_conn", 4))
@@ -377,7 +384,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             Options with
             {
                 Uri = FlightsFixture.GetUri(pooler.Port, flights.Database),
-                Prepare = false,
+                PreparesStatements = false,
                 Steps = [2, 8],
                 Duration = TimeSpan.FromSeconds(3),
                 OpenTimeout = TimeSpan.FromSeconds(8),
@@ -394,7 +401,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     {
         await using var connection = await flights.ConnectAsync();
         await connection.ExecuteAsync("begin; lock table flight_status");
-        Release release = new(connection);
+        LockReleaser lockReleaser = new(connection);
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
             Options with
             {
@@ -402,10 +409,10 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
                 Duration = TimeSpan.FromSeconds(3),
                 Connections = 2,
             },
-            release,
+            lockReleaser,
             TestContext.Current.CancellationToken
         );
-        await release.Completion!;
+        await lockReleaser.Completion!;
 
         // While two clients stood for a second, some fifty cycles became due, which they began late.
         Assert.True(result.Lag!.MaxMs > 500, $"{result.Lag}");
@@ -444,7 +451,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         }
     }
 
-    private sealed class Release(NpgsqlConnection connection) : IProgress<RunProgress>
+    private sealed class LockReleaser(NpgsqlConnection connection) : IProgress<RunProgress>
     {
         public Task? Completion { get; private set; }
 
@@ -476,7 +483,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
                 }
                 catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.DeadlockDetected)
                 {
-                    // The clients hold the tables that refer to each other in another order: it was the victim.
+                    // The DROP lost a deadlock with clients that lock related tables in another order, so try again.
                 }
             }
         }

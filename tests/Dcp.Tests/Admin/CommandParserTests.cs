@@ -31,8 +31,13 @@ public sealed class CommandParserTests
     [InlineData("PAUSE \"cluster\"", true, "cluster", false)]
     [InlineData("PAUSE \"cluster\" CLUSTER", true, "cluster", true)]
     [InlineData("PAUSE clusters", true, "clusters", false)]
-    public void CLUSTER_as_the_last_word_means_all_nodes(string query, bool hasCluster, string argument, bool all) =>
-        Assert.Equal(new ParsedCommand("PAUSE", argument, null, all), CommandParser.Parse(query, hasCluster));
+    public void CLUSTER_as_the_last_word_means_all_nodes(
+        string query,
+        bool hasCluster,
+        string argument,
+        bool isForAllNodes
+    ) =>
+        Assert.Equal(new ParsedCommand("PAUSE", argument, null, isForAllNodes), CommandParser.Parse(query, hasCluster));
 
     [Theory]
     [InlineData("RECONNECT_CLIENTS", "", null, false)]
@@ -40,11 +45,16 @@ public sealed class CommandParserTests
     [InlineData("reconnect_clients app 90;", "app", "90", false)]
     [InlineData("RECONNECT_CLIENTS app 5min CLUSTER", "app", "5min", true)]
     [InlineData("RECONNECT_CLIENTS app CLUSTER", "app", null, true)]
-    public void One_command_takes_a_time(string query, string argument, string? time, bool all)
+    public void RECONNECT_CLIENTS_takes_an_optional_duration(
+        string query,
+        string argument,
+        string? time,
+        bool isForAllNodes
+    )
     {
-        var text = CommandParser.Parse(query, hasCluster: true)!;
+        var command = CommandParser.Parse(query, hasCluster: true)!;
 
-        Assert.Equal((argument, time, all), (text.Argument, text.Time, text.IsForAllNodes));
+        Assert.Equal((argument, time, isForAllNodes), (command.Argument, command.DurationText, command.IsForAllNodes));
     }
 
     [Theory]
@@ -66,7 +76,7 @@ public sealed class CommandParserTests
     [InlineData("SHOW a = 1")]
     [InlineData("SELECT 1 + 1")]
     [InlineData("SHOW POOLS -- all of them")]
-    public void Anything_else_is_no_command(string query) => Assert.Null(CommandParser.Parse(query));
+    public void Malformed_text_is_not_parsed_as_a_command(string query) => Assert.Null(CommandParser.Parse(query));
 
     [Fact]
     public void Quoting_carries_any_text() =>

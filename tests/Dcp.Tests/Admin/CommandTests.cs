@@ -15,15 +15,15 @@ public sealed class CommandTests
         var client = harness.Connect("a", "app");
         client.Query("BEGIN");
 
-        Assert.Equal("", console.Query("PAUSE").Types);
-        Assert.Equal("", console.AdvanceAndRead(s_oneSecond).Types);
+        Assert.Equal("", console.Query("PAUSE").MessageTypes);
+        Assert.Equal("", console.AdvanceAndRead(s_oneSecond).MessageTypes);
         client.Query("COMMIT");
         Assert.Equal("PAUSE", console.AdvanceAndRead(s_oneSecond).Tag);
-        Assert.True(harness.Servers[0].Ended);
+        Assert.True(harness.Servers[0].InputEnded);
 
-        Assert.Equal("", client.Query("SELECT 1").Types);
+        Assert.Equal("", client.Query("SELECT 1").MessageTypes);
         Assert.Equal("already suspended/paused", console.Query("PAUSE").Error!.Message);
-        Assert.Equal(("no", "yes"), (console.Column("STATE", "value")[0], console.Column("STATE", "value")[1]));
+        Assert.Equal(("no", "yes"), (console.ShowColumn("STATE", "value")[0], console.ShowColumn("STATE", "value")[1]));
         Assert.Equal("RESUME", console.Query("RESUME").Tag);
         Assert.Equal("SELECT 1", client.AdvanceAndRead(s_oneSecond).Tag);
         Assert.Equal("pooler is not paused/suspended", console.Query("RESUME").Error!.Message);
@@ -37,10 +37,10 @@ public sealed class CommandTests
         Assert.Equal("PAUSE", console.Query("PAUSE").Tag);
 
         var client = harness.Connect("a", "app");
-        Assert.Equal("", client.LoginResponse.Types);
+        Assert.Equal("", client.LoginResponse.MessageTypes);
         Assert.Empty(harness.Servers);
         Assert.Equal("RESUME", console.Query("RESUME").Tag);
-        Assert.EndsWith("Z", client.AdvanceAndRead(s_oneSecond).Types, StringComparison.Ordinal);
+        Assert.EndsWith("Z", client.AdvanceAndRead(s_oneSecond).MessageTypes, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,8 +51,8 @@ public sealed class CommandTests
         var client = harness.Connect("a", "app");
 
         Assert.Equal("PAUSE", console.Query("PAUSE app").Tag);
-        Assert.Equal("", client.Query("SELECT 1").Types);
-        Assert.Equal(["1", "0", "0"], console.Column("DATABASES", "paused"));
+        Assert.Equal("", client.Query("SELECT 1").MessageTypes);
+        Assert.Equal(["1", "0", "0"], console.ShowColumn("DATABASES", "paused"));
         Assert.Equal("SELECT 2", harness.Connect("a", "list").Query("SELECT 2").Tag);
         Assert.Equal("database list is not paused", console.Query("RESUME list").Error!.Message);
         Assert.Equal("RESUME", console.Query("RESUME app").Tag);
@@ -81,12 +81,12 @@ public sealed class CommandTests
         var client = harness.Connect("a", "app");
         client.Query("BEGIN");
         var console = harness.Connect();
-        var key = console.LoginResponse.Key;
+        var key = console.LoginResponse.CancelKey;
         console.Query("PAUSE");
 
         harness.Cancel(key);
         Assert.Equal("57014", console.Read().Error!.SqlState);
-        Assert.Equal("yes", console.Column("STATE", "value")[0]);
+        Assert.Equal("yes", console.ShowColumn("STATE", "value")[0]);
     }
 
     [Fact]
@@ -151,11 +151,11 @@ public sealed class CommandTests
         client.Query("BEGIN");
 
         Assert.Equal("RECONNECT", console.Query("RECONNECT").Tag);
-        Assert.Equal(["1"], console.Column("SERVERS", "close_needed"));
-        Assert.Equal("", console.Query("WAIT_CLOSE").Types);
+        Assert.Equal(["1"], console.ShowColumn("SERVERS", "close_needed"));
+        Assert.Equal("", console.Query("WAIT_CLOSE").MessageTypes);
         client.Query("COMMIT");
         Assert.Equal("WAIT_CLOSE", console.AdvanceAndRead(s_oneSecond).Tag);
-        Assert.True(harness.Servers[0].Ended);
+        Assert.True(harness.Servers[0].InputEnded);
         Assert.Equal("SELECT 1", client.Query("SELECT 1").Tag);
         Assert.Equal(2, harness.Servers.Count);
     }
@@ -170,7 +170,7 @@ public sealed class CommandTests
 
         Assert.Equal("RECONNECT_CLIENTS 20", console.Query("RECONNECT_CLIENTS app 100").Tag);
         harness.Transport.Advance(50 * s_oneSecond);
-        Assert.InRange(clients.Count(client => client.Peer.Ended), 8, 12);
+        Assert.InRange(clients.Count(client => client.Peer.InputEnded), 8, 12);
         var later = harness.Connect("a", "app");
         harness.Transport.Advance(51 * s_oneSecond);
 
@@ -179,7 +179,7 @@ public sealed class CommandTests
         );
         Assert.Equal("SELECT 1", later.Query("SELECT 1").Tag);
         Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
-        Assert.Contains("RECONNECT_CLIENTS", console.Column("CLOSES", "reason"));
+        Assert.Contains("RECONNECT_CLIENTS", console.ShowColumn("CLOSES", "reason"));
     }
 
     [Fact]
@@ -193,11 +193,11 @@ public sealed class CommandTests
 
         Assert.Equal("KILL", console.Query("KILL app").Tag);
         Assert.Equal(("FATAL", "57P01", "admin forced disconnect"), GetErrorParts(busy.Read().Error!));
-        Assert.True(busy.Peer.Ended);
-        Assert.True(harness.Servers[0].Ended || harness.Servers[0].Error != 0);
+        Assert.True(busy.Peer.InputEnded);
+        Assert.True(harness.Servers[0].InputEnded || harness.Servers[0].Error != 0);
         Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
         var later = harness.Connect("b", "app");
-        Assert.Equal("", later.Query("SELECT 1").Types);
+        Assert.Equal("", later.Query("SELECT 1").MessageTypes);
         Assert.Equal("RESUME", console.Query("RESUME app").Tag);
         Assert.Equal("SELECT 1", later.AdvanceAndRead(s_oneSecond).Tag);
     }
@@ -218,7 +218,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task Reload_takes_over_a_good_file_and_keeps_the_old_one_for_a_bad_one()
+    public async Task Reload_applies_a_valid_file_and_keeps_the_settings_for_an_invalid_one()
     {
         var file = Path.Combine(Path.GetTempPath(), $"dcp-reload-{Guid.NewGuid():N}.ini");
         try
@@ -227,7 +227,7 @@ public sealed class CommandTests
             var console = harness.Connect();
             await File.WriteAllTextAsync(
                 file,
-                $"{PoolerHarness.Settings}\nmax_client_conn = 7\nlisten_port = 9999",
+                $"{PoolerHarness.BaseConfig}\nmax_client_conn = 7\nlisten_port = 9999",
                 TestContext.Current.CancellationToken
             );
             Assert.Equal("RELOAD", console.Query("RELOAD").Tag);
@@ -236,7 +236,7 @@ public sealed class CommandTests
 
             await File.WriteAllTextAsync(
                 file,
-                $"{PoolerHarness.Settings}\nmax_client_conn = lots",
+                $"{PoolerHarness.BaseConfig}\nmax_client_conn = lots",
                 TestContext.Current.CancellationToken
             );
             Assert.Equal(
@@ -255,8 +255,10 @@ public sealed class CommandTests
     public async Task Reload_reads_the_file_that_SET_conffile_names()
     {
         using TempFolder folder = new();
-        var other = folder.Write("other.ini", $"{PoolerHarness.Settings}\nmax_client_conn = 7\n");
-        await using var harness = await PoolerHarness.StartAsync(file: folder.Write("dcp.ini", PoolerHarness.Settings));
+        var other = folder.Write("other.ini", $"{PoolerHarness.BaseConfig}\nmax_client_conn = 7\n");
+        await using var harness = await PoolerHarness.StartAsync(
+            file: folder.Write("dcp.ini", PoolerHarness.BaseConfig)
+        );
         var console = harness.Connect();
 
         Assert.Null(console.Query($"SET conffile = '{other}'").Error);
@@ -266,15 +268,15 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task After_a_takeover_that_has_no_socket_another_process_may_try()
+    public async Task A_handover_without_a_socket_allows_another_attempt()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var control = harness.Pooler;
+        var pooler = harness.Pooler;
 
-        Assert.True(control.TryBeginHandover());
-        Assert.False(control.TryBeginHandover());
-        control.HandOver(-1);
-        Assert.True(control.TryBeginHandover());
+        Assert.True(pooler.TryBeginHandover());
+        Assert.False(pooler.TryBeginHandover());
+        pooler.HandOver(-1);
+        Assert.True(pooler.TryBeginHandover());
     }
 
     [Fact]
@@ -283,8 +285,8 @@ public sealed class CommandTests
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
 
-        Assert.Equal("", console.Query("SHUTDOWN").Types);
-        Assert.True(console.Peer.Ended);
+        Assert.Equal("", console.Query("SHUTDOWN").MessageTypes);
+        Assert.True(console.Peer.InputEnded);
         harness.Transport.Advance(s_oneSecond);
         Assert.True(harness.Pooler.Ended.IsCompleted);
     }

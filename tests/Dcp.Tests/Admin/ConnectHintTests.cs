@@ -7,19 +7,23 @@ namespace Dcp.Tests.Admin;
 
 public sealed class ConnectHintTests
 {
-    private const string Two = "[databases]\nshop = host=a\napp = host=a\n";
+    private const string TwoDatabases = "[databases]\nshop = host=a\napp = host=a\n";
 
     [Theory]
-    [InlineData(Two, "0.0.0.0", "psql -h 127.0.0.1 -p 6432 -U USER shop")]
-    [InlineData(Two, "10.0.0.5", "psql -h 10.0.0.5 -p 6432 -U USER shop")]
-    [InlineData(Two, "::", "psql -h localhost -p 6432 -U USER shop")]
-    [InlineData(Two, null, "psql -h /tmp -p 6432 -U USER shop")]
+    [InlineData(TwoDatabases, "0.0.0.0", "psql -h 127.0.0.1 -p 6432 -U USER shop")]
+    [InlineData(TwoDatabases, "10.0.0.5", "psql -h 10.0.0.5 -p 6432 -U USER shop")]
+    [InlineData(TwoDatabases, "::", "psql -h localhost -p 6432 -U USER shop")]
+    [InlineData(TwoDatabases, null, "psql -h /tmp -p 6432 -U USER shop")]
     [InlineData("[databases]\n* = host=a\n", "127.0.0.1", "psql -h 127.0.0.1 -p 6432 -U USER DATABASE")]
     [InlineData("[databases]\n\"a b\" = host=a\n", "127.0.0.1", "psql -h 127.0.0.1 -p 6432 -U USER 'a b'")]
     [InlineData("[pgbouncer]\nlisten_port = 6432\n", "127.0.0.1", null)]
-    public void The_command_leads_to_the_first_database_of_the_file(string file, string? address, string? expected)
+    public void The_command_leads_to_the_first_database_of_the_file(
+        string configText,
+        string? address,
+        string? expected
+    )
     {
-        var config = ConfigText.Load(file).Config!;
+        var config = ConfigText.Load(configText).Config!;
         UnixDomainSocketEndPoint socket = new("/tmp/.s.PGSQL.6432");
 
         Assert.Equal(
@@ -33,5 +37,5 @@ public sealed class ConnectHintTests
 
     [Fact]
     public void Without_a_listening_address_there_is_no_command() =>
-        Assert.Null(ConnectHint.FormatCommand(ConfigText.Load(Two).Config!, []));
+        Assert.Null(ConnectHint.FormatCommand(ConfigText.Load(TwoDatabases).Config!, []));
 }

@@ -4,7 +4,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Admin;
 
-/// <summary>A client in a test: sends, and reads what came in whole messages.</summary>
+/// <summary>A test client that sends messages and parses the responses.</summary>
 internal sealed class ConsoleClient(PoolerHarness harness, MemoryPeer peer)
 {
     internal MemoryPeer Peer => peer;
@@ -12,7 +12,7 @@ internal sealed class ConsoleClient(PoolerHarness harness, MemoryPeer peer)
     /// <summary>The pooler's messages before the first query.</summary>
     internal ConsoleReply LoginResponse { get; private set; } = ConsoleReply.Empty;
 
-    internal void Start(string user, string database, params (string Name, string Value)[] parameters)
+    internal void LogIn(string user, string database, params (string Name, string Value)[] parameters)
     {
         Send(output =>
             FrontendMessages.WriteStartupMessage(
@@ -52,11 +52,11 @@ internal sealed class ConsoleClient(PoolerHarness harness, MemoryPeer peer)
     }
 
     /// <summary>Reads one text cell of each row of a SHOW.</summary>
-    internal string?[] Column(string show, string column)
+    internal string?[] ShowColumn(string subject, string column)
     {
-        var reply = Query($"SHOW {show}");
+        var reply = Query($"SHOW {subject}");
         var position = Array.IndexOf(reply.ColumnNames, column);
-        Assert.True(position >= 0, $"SHOW {show} has no column {column}: {string.Join(' ', reply.Columns)}");
+        Assert.True(position >= 0, $"SHOW {subject} has no column {column}: {string.Join(' ', reply.Columns)}");
         return [.. reply.Rows.Select(row => row[position])];
     }
 

@@ -6,7 +6,7 @@ using Dcp.Tests.Config;
 namespace Dcp.Tests.Admin;
 
 /// <summary>
-/// A file leads to its console from any working directory: that of the tests is another than the file's.
+/// <c>--config</c> finds the console from any working directory. The tests do not run in the file's directory.
 /// </summary>
 public sealed class ConsoleOptionsTests : IDisposable
 {
@@ -27,7 +27,7 @@ public sealed class ConsoleOptionsTests : IDisposable
             $"[databases]\na = host=x\n[pgbouncer]\nlisten_port = 7000\nunix_socket_dir = /run/dcp\n{settings}\n"
         );
 
-        Assert.Equal("/run/dcp/.s.PGSQL.7000", Read(file).DisplayName);
+        Assert.Equal("/run/dcp/.s.PGSQL.7000", ReadSettings(file).DisplayName);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ConsoleOptionsTests : IDisposable
         _folder.Write("local.ini", "[pgbouncer]\nlisten_port = 7001\n");
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nunix_socket_dir = @dcp\n%include local.ini\n");
 
-        Assert.Equal("@dcp/.s.PGSQL.7001", Read(file).DisplayName);
+        Assert.Equal("@dcp/.s.PGSQL.7001", ReadSettings(file).DisplayName);
     }
 
     [Fact]
@@ -46,9 +46,9 @@ public sealed class ConsoleOptionsTests : IDisposable
         _folder.Write("run/.s.PGSQL.7002", "");
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nunix_socket_dir = run\nlisten_port = 7002\n");
 
-        Assert.Equal(_folder["run/.s.PGSQL.7002"], Read(file).DisplayName);
+        Assert.Equal(_folder["run/.s.PGSQL.7002"], ReadSettings(file).DisplayName);
         File.Delete(_folder["run/.s.PGSQL.7002"]);
-        Assert.Equal(Path.GetFullPath("run/.s.PGSQL.7002"), Read(file).DisplayName);
+        Assert.Equal(Path.GetFullPath("run/.s.PGSQL.7002"), ReadSettings(file).DisplayName);
     }
 
     [Theory]
@@ -60,12 +60,12 @@ public sealed class ConsoleOptionsTests : IDisposable
 
         Assert.Contains(
             problem,
-            Assert.Throws<InvalidDataException>(() => Read(file)).Message,
+            Assert.Throws<InvalidDataException>(() => ReadSettings(file)).Message,
             StringComparison.Ordinal
         );
     }
 
-    private static SimpleQuerySettings Read(string file)
+    private static SimpleQuerySettings ReadSettings(string file)
     {
         ConsoleOptions console = new("test");
         Command command = new("test") { console.Words, console.Config, console.User };

@@ -9,7 +9,7 @@ internal sealed class ConsoleReply
     internal static readonly ConsoleReply Empty = new();
 
     /// <summary>Type letters in order.</summary>
-    internal string Types { get; private set; } = "";
+    internal string MessageTypes { get; private set; } = "";
 
     /// <summary><c>name</c>, with <c>:i</c>, <c>:q</c> or <c>:n</c> for int4, int8 and numeric.</summary>
     internal string[] Columns { get; private set; } = [];
@@ -26,7 +26,7 @@ internal sealed class ConsoleReply
 
     internal Dictionary<string, string> Parameters { get; } = [];
 
-    internal byte[] Key { get; private set; } = [];
+    internal byte[] CancelKey { get; private set; } = [];
 
     internal string? this[int row, string column] => Rows[row][Array.IndexOf(ColumnNames, column)];
 
@@ -37,7 +37,7 @@ internal sealed class ConsoleReply
         ReadOnlySpan<byte> rest = bytes;
         while (assembler.Next(rest, out var consumed, out var type, out var body) == AssembleResult.Message)
         {
-            reply.Types += (char)type;
+            reply.MessageTypes += (char)type;
             reply.HandleMessage((BackendCode)type, body);
             rest = rest[consumed..];
         }
@@ -81,7 +81,7 @@ internal sealed class ConsoleReply
                 Parameters[Encoding.UTF8.GetString(status.Name)] = Encoding.UTF8.GetString(status.Value);
                 break;
             case BackendCode.BackendKeyData:
-                Key = body.ToArray();
+                CancelKey = body.ToArray();
                 break;
         }
     }

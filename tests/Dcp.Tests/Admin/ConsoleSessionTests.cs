@@ -10,26 +10,26 @@ public sealed class ConsoleSessionTests
     public async Task The_login_response_has_the_parameters_that_drivers_need()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var welcome = harness.Connect().LoginResponse;
+        var loginResponse = harness.Connect().LoginResponse;
 
-        Assert.Equal("RSSSSSSSKZ", welcome.Types);
-        Assert.Matches(@"^\d+\.\d+\.\d+/bouncer$", welcome.Parameters["server_version"]);
-        Assert.Equal("UTF8", welcome.Parameters["client_encoding"]);
-        Assert.Equal("UTF8", welcome.Parameters["server_encoding"]);
-        Assert.Equal("ISO", welcome.Parameters["DateStyle"]);
-        Assert.Equal("GMT", welcome.Parameters["TimeZone"]);
-        Assert.Equal("on", welcome.Parameters["standard_conforming_strings"]);
-        Assert.Equal("on", welcome.Parameters["is_superuser"]);
-        Assert.Equal(8, welcome.Key.Length);
+        Assert.Equal("RSSSSSSSKZ", loginResponse.MessageTypes);
+        Assert.Matches(@"^\d+\.\d+\.\d+/bouncer$", loginResponse.Parameters["server_version"]);
+        Assert.Equal("UTF8", loginResponse.Parameters["client_encoding"]);
+        Assert.Equal("UTF8", loginResponse.Parameters["server_encoding"]);
+        Assert.Equal("ISO", loginResponse.Parameters["DateStyle"]);
+        Assert.Equal("GMT", loginResponse.Parameters["TimeZone"]);
+        Assert.Equal("on", loginResponse.Parameters["standard_conforming_strings"]);
+        Assert.Equal("on", loginResponse.Parameters["is_superuser"]);
+        Assert.Equal(8, loginResponse.CancelKey.Length);
     }
 
     [Fact]
-    public async Task The_version_of_the_welcome_is_the_one_that_is_shown()
+    public async Task The_login_reports_the_same_version_as_SHOW_VERSION()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var client = harness.Connect();
 
-        var version = Assert.Single(client.Column("VERSION", "version"));
+        var version = Assert.Single(client.ShowColumn("VERSION", "version"));
         Assert.Matches(
             $@"^PgBouncer {Regex.Escape(client.LoginResponse.Parameters["server_version"].Split('/')[0])} \. dcp \d+\.\d+\.\d+$",
             version
@@ -44,7 +44,7 @@ public sealed class ConsoleSessionTests
     public async Task Monitoring_finds_the_version_of_PgBouncer(string tool, string pattern, string expected)
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var version = Assert.Single(harness.Connect().Column("VERSION", "version"));
+        var version = Assert.Single(harness.Connect().ShowColumn("VERSION", "version"));
 
         Assert.True(Regex.IsMatch(Regex.Match(version!, pattern).Value, expected), $"{tool}: {version}");
     }
@@ -56,10 +56,10 @@ public sealed class ConsoleSessionTests
         var client = harness.Connect();
 
         var reply = client.Query("SELECT * FROM t");
-        Assert.Equal("EZ", reply.Types);
+        Assert.Equal("EZ", reply.MessageTypes);
         Assert.Equal(("ERROR", "08P01"), (reply.Error!.Severity, reply.Error.SqlState));
         Assert.Equal("invalid command 'SELECT * FROM t', use SHOW HELP;", reply.Error.Message);
-        Assert.Equal("TDCZ", client.Query("SHOW VERSION").Types);
+        Assert.Equal("TDCZ", client.Query("SHOW VERSION").MessageTypes);
     }
 
     [Theory]
@@ -95,18 +95,18 @@ public sealed class ConsoleSessionTests
         var reply = client.Read();
         Assert.Equal("extended query protocol not supported by admin console", reply.Error!.Message);
         Assert.Equal("ERROR", reply.Error.Severity);
-        Assert.True(client.Peer.Ended);
+        Assert.True(client.Peer.InputEnded);
     }
 
     [Fact]
-    public async Task A_message_of_any_length_is_not_waited_for()
+    public async Task An_oversized_message_is_rejected_at_its_header()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var client = harness.Connect();
 
         client.Peer.Write([(byte)'Q', 0x3F, 0xFF, 0xFF, 0xFF, (byte)'x']);
         Assert.Equal("08P01", client.Read().Error!.SqlState);
-        Assert.True(client.Peer.Ended);
+        Assert.True(client.Peer.InputEnded);
     }
 
     [Fact]
@@ -122,8 +122,8 @@ public sealed class ConsoleSessionTests
             FrontendMessages.WriteQuery(output, "SHOW CLIENTS");
             FrontendMessages.WriteTerminate(output);
         });
-        Assert.Equal("TDCZEZTDCZ", client.Read().Types);
-        Assert.True(client.Peer.Ended);
+        Assert.Equal("TDCZEZTDCZ", client.Read().MessageTypes);
+        Assert.True(client.Peer.InputEnded);
         Assert.Equal(0, harness.Pooler.Host.ClientCount);
     }
 
@@ -136,10 +136,10 @@ public sealed class ConsoleSessionTests
             var client = harness.Connect();
             harness.Connect("a", "app");
 
-            Assert.Equal("TDDCZ", client.Query("SHOW POOLS").Types);
-            Assert.Equal("TDDCZ", client.Query("SHOW CLIENTS").Types);
-            Assert.Equal("TDCZ", client.Query("SHOW SERVERS").Types);
-            Assert.Equal("EZ", client.Query("SHOW nothing").Types);
+            Assert.Equal("TDDCZ", client.Query("SHOW POOLS").MessageTypes);
+            Assert.Equal("TDDCZ", client.Query("SHOW CLIENTS").MessageTypes);
+            Assert.Equal("TDCZ", client.Query("SHOW SERVERS").MessageTypes);
+            Assert.Equal("EZ", client.Query("SHOW nothing").MessageTypes);
         }
     }
 
@@ -171,7 +171,7 @@ public sealed class ConsoleSessionTests
     }
 
     [Fact]
-    public async Task The_process_own_user_is_admin_over_the_unix_socket()
+    public async Task The_process_owner_is_admin_over_the_unix_socket()
     {
         await using var harness = await PoolerHarness.StartAsync();
         harness.Transport.Credentials = (ProcessOwner.UserId, 99);
@@ -198,7 +198,7 @@ public sealed class ConsoleSessionTests
         var client = harness.Connect("watcher");
 
         var reply = client.Query("SET client_encoding TO 'LATIN1'");
-        Assert.Equal(("NCZ", "SET ignored", "SET"), (reply.Types, reply.Notice!.Message, reply.Tag));
+        Assert.Equal(("NCZ", "SET ignored", "SET"), (reply.MessageTypes, reply.Notice!.Message, reply.Tag));
         Assert.Equal("UTF-8", client.Query("SHOW client_encoding")[0, "client_encoding"]);
     }
 
@@ -208,7 +208,7 @@ public sealed class ConsoleSessionTests
         await using var harness = await PoolerHarness.StartAsync();
         var reply = harness.Connect("watcher").Query("SHOW HELP");
 
-        Assert.Equal(("NCZ", "Console usage", "SHOW"), (reply.Types, reply.Notice!.Message, reply.Tag));
+        Assert.Equal(("NCZ", "Console usage", "SHOW"), (reply.MessageTypes, reply.Notice!.Message, reply.Tag));
         Assert.Contains("\tSHOW HELP|CONFIG", reply.Notice.Detail, StringComparison.Ordinal);
     }
 
@@ -225,12 +225,12 @@ public sealed class ConsoleSessionTests
     }
 
     [Fact]
-    public async Task The_login_timeout_ends_with_the_welcome()
+    public async Task The_login_timeout_does_not_apply_after_the_login()
     {
         await using var harness = await PoolerHarness.StartAsync("client_login_timeout = 1");
         var client = harness.Connect();
 
-        Assert.Equal("", client.AdvanceAndRead(TimeSpan.FromMinutes(5)).Types);
+        Assert.Equal("", client.AdvanceAndRead(TimeSpan.FromMinutes(5)).MessageTypes);
         Assert.Equal("SHOW", client.Query("SHOW VERSION").Tag);
     }
 }

@@ -3,7 +3,7 @@ namespace Dcp.Tests.Admin;
 public sealed class HostsShowTests
 {
     [Fact]
-    public async Task Hosts_shows_what_each_database_has_of_a_limited_server()
+    public async Task SHOW_HOSTS_lists_each_database_s_share_of_a_host_limit()
     {
         await using var harness = await PoolerHarness.StartAsync("max_host_connections = 9");
         var console = harness.Connect();

@@ -18,7 +18,7 @@ namespace Dcp.Tests.Admin;
 /// </summary>
 internal sealed class PoolerHarness : IAsyncDisposable
 {
-    internal const string Settings = """
+    internal const string BaseConfig = """
         [databases]
         app = host=10.0.0.1 port=5432 user=app
         list = host=10.0.0.1,10.0.0.2 port=5432 user=app pool_size=3 pool_mode=session load_balance_hosts=disable
@@ -35,8 +35,8 @@ internal sealed class PoolerHarness : IAsyncDisposable
         unix_socket_dir = /run/dcp
         """;
 
-    private static readonly IPEndPoint s_tcp = new(IPAddress.Parse("10.0.0.9"), 6432);
-    private static readonly UnixDomainSocketEndPoint s_unix = new("/run/dcp/.s.PGSQL.6432");
+    private static readonly IPEndPoint s_tcpEndPoint = new(IPAddress.Parse("10.0.0.9"), 6432);
+    private static readonly UnixDomainSocketEndPoint s_unixEndPoint = new("/run/dcp/.s.PGSQL.6432");
 
     private PoolerHarness(MemoryTransport transport, Pooler pooler)
     {
@@ -60,7 +60,7 @@ internal sealed class PoolerHarness : IAsyncDisposable
     )
     {
         MemoryTransport transport = new(new MemorySettings { Reactors = reactors, Seed = seed });
-        var (config, problems) = ConfigLoader.LoadText($"{Settings}\n{extraSettings}", file ?? "t.ini");
+        var (config, problems) = ConfigLoader.LoadText($"{BaseConfig}\n{extraSettings}", file ?? "t.ini");
         Assert.DoesNotContain(problems, problem => problem.Severity == ProblemSeverity.Error);
         PoolerHarness harness = new(transport, new Pooler(config!, transport, logger ?? NullLogger.Instance, file));
         MemoryPeer.Listen(transport, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 5432), harness.Accept);
@@ -77,22 +77,22 @@ internal sealed class PoolerHarness : IAsyncDisposable
         params (string, string)[] parameters
     )
     {
-        ConsoleClient client = new(this, MemoryPeer.Connect(Transport, unix ? s_unix : s_tcp));
-        client.Start(user, database, parameters);
+        ConsoleClient client = new(this, MemoryPeer.Connect(Transport, unix ? s_unixEndPoint : s_tcpEndPoint));
+        client.LogIn(user, database, parameters);
         return client;
     }
 
-    /// <summary>Asks to cancel, with the key as it came (process id, then secret).</summary>
+    /// <summary>Sends a cancel request, with the key from BackendKeyData (process id, then secret).</summary>
     internal void Cancel(byte[] key)
     {
         ArrayBufferWriter<byte> output = new();
         FrontendMessages.WriteCancelRequest(output, BinaryPrimitives.ReadInt32BigEndian(key), key.AsSpan(4));
-        var peer = MemoryPeer.Connect(Transport, s_tcp);
+        var peer = MemoryPeer.Connect(Transport, s_tcpEndPoint);
         peer.Write(output.WrittenSpan);
         Transport.Run();
     }
 
-    /// <summary>Ends everything, and looks that nothing is left of it.</summary>
+    /// <summary>Stops the pooler, and asserts that nothing has leaked.</summary>
     public async ValueTask DisposeAsync()
     {
         await Pooler.DisposeAsync();
@@ -102,15 +102,15 @@ internal sealed class PoolerHarness : IAsyncDisposable
     private void Accept(MemoryPeer server)
     {
         Servers.Add(server);
-        Database database = new();
+        FakeBackend database = new();
         server.Activity = _ => server.Write(database.Respond(server.ReadBuffered(server.Available)));
     }
 
-    /// <summary>One server's side of its protocol, whatever pieces it comes in.</summary>
-    private sealed class Database : IDisposable
+    /// <summary>The server side of one connection. Input may arrive in any pieces.</summary>
+    private sealed class FakeBackend : IDisposable
     {
         private readonly MessageAssembler _assembler = new(64 * 1024);
-        private bool _started;
+        private bool _isLoggedIn;
 
         public void Dispose() => _assembler.Dispose();
 
@@ -120,7 +120,7 @@ internal sealed class PoolerHarness : IAsyncDisposable
             while (!bytes.IsEmpty)
             {
                 int consumed;
-                if (_started)
+                if (_isLoggedIn)
                 {
                     var result = _assembler.Next(bytes, out consumed, out var type, out var body);
                     if (result == AssembleResult.Message)
@@ -128,7 +128,7 @@ internal sealed class PoolerHarness : IAsyncDisposable
                 }
                 else if (_assembler.NextStartup(bytes, out consumed, out var packet) == AssembleResult.Message)
                 {
-                    Start(packet, response);
+                    HandleStartup(packet, response);
                 }
 
                 bytes = bytes[consumed..];
@@ -137,7 +137,7 @@ internal sealed class PoolerHarness : IAsyncDisposable
             return response.WrittenSpan.ToArray();
         }
 
-        private void Start(ReadOnlySpan<byte> packet, ArrayBufferWriter<byte> response)
+        private void HandleStartup(ReadOnlySpan<byte> packet, ArrayBufferWriter<byte> response)
         {
             if (BinaryPrimitives.ReadInt32BigEndian(packet) == StartupCode.SslRequest)
             {
@@ -145,7 +145,7 @@ internal sealed class PoolerHarness : IAsyncDisposable
                 return;
             }
 
-            _started = true;
+            _isLoggedIn = true;
             BackendMessages.WriteAuthenticationOk(response);
             BackendMessages.WriteParameterStatus(response, "server_version", "15.0");
             BackendMessages.WriteBackendKeyData(response, 4711, [1, 2, 3, 4]);

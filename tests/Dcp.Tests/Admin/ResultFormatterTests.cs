@@ -6,7 +6,7 @@ namespace Dcp.Tests.Admin;
 
 public sealed class ResultFormatterTests
 {
-    private static readonly SimpleQueryResult s_rows = new(
+    private static readonly SimpleQueryResult s_resultWithRows = new(
         [FieldDescription.Text("database"), FieldDescription.Int4("sv_idle"), FieldDescription.Text("note")],
         [
             ["app", "7", null],
@@ -16,23 +16,23 @@ public sealed class ResultFormatterTests
         []
     );
 
-    private static readonly SimpleQueryResult s_tag = new([], [], "PAUSE", []);
+    private static readonly SimpleQueryResult s_tagOnlyResult = new([], [], "PAUSE", []);
 
     [Fact]
     public void A_table_has_numbers_to_the_right()
     {
         Assert.Equal(
             "database  sv_idle  note\n--------  -------  ----\napp             7\na,\"b\"          12\n",
-            ResultFormatter.FormatTable(s_rows)
+            ResultFormatter.FormatTable(s_resultWithRows)
         );
-        Assert.Equal("PAUSE\n", ResultFormatter.FormatTable(s_tag));
+        Assert.Equal("PAUSE\n", ResultFormatter.FormatTable(s_tagOnlyResult));
     }
 
     [Fact]
     public void Csv_distinguishes_null_from_an_empty_text_and_quotes_where_needed() =>
         Assert.Equal(
             "database,sv_idle,note\r\napp,7,\r\n\"a,\"\"b\"\"\",12,\"\"\r\n",
-            ResultFormatter.FormatCsv(s_rows)
+            ResultFormatter.FormatCsv(s_resultWithRows)
         );
 
     /// <summary>Names come from clients, and a spreadsheet would run them.</summary>
@@ -61,13 +61,13 @@ public sealed class ResultFormatterTests
     {
         Assert.Equal(
             "[{\"database\":\"app\",\"sv_idle\":7,\"note\":null},{\"database\":\"a,\\u0022b\\u0022\",\"sv_idle\":12,\"note\":\"\"}]",
-            CollapseWhitespace(ResultFormatter.FormatJson(s_rows))
+            CollapseWhitespace(ResultFormatter.FormatJson(s_resultWithRows))
         );
-        Assert.Equal("{\"done\":\"PAUSE\"}", CollapseWhitespace(ResultFormatter.FormatJson(s_tag)));
+        Assert.Equal("{\"done\":\"PAUSE\"}", CollapseWhitespace(ResultFormatter.FormatJson(s_tagOnlyResult)));
     }
 
     [Fact]
-    public void A_name_cannot_move_the_cursor() =>
+    public void Control_characters_in_a_name_are_replaced() =>
         Assert.Equal("\ufffd[2Jx\ufffdy", ResultFormatter.Sanitize("\u001b[2Jx\u202ey"));
 
     [Theory]

@@ -5,29 +5,29 @@ namespace Dcp.Tests.Admin;
 /// </summary>
 public sealed class ShowColumnsTests
 {
-    private const string Socket =
+    private const string SocketColumnList =
         "type user database replication state addr port:i local_addr local_port:i connect_time request_time wait:i wait_us:i close_needed:i "
         + "ptr link remote_pid:i tls application_name prepared_statements:i id:i";
 
-    private const string Buffers =
+    private const string BufferColumnList =
         " recv_pos:i pkt_pos:i pkt_remain:i send_pos:i send_remain:i pkt_avail:i send_avail:i";
 
-    private const string Pools =
+    private const string PoolColumnList =
         "database user cl_active:i cl_waiting:i cl_active_cancel_req:i cl_waiting_cancel_req:i sv_active:i sv_active_cancel:i "
         + "sv_being_canceled:i sv_idle:i sv_used:i sv_tested:i sv_login:i maxwait:i maxwait_us:i pool_mode load_balance_hosts";
 
-    private const string PeerStats =
+    private const string StatsColumnList =
         "database total_server_assignment_count:n total_xact_count:n total_query_count:n total_received:n total_sent:n total_xact_time:n "
         + "total_query_time:n total_wait_time:n total_client_parse_count:n total_server_parse_count:n total_bind_count:n "
         + "total_client_login_count:n avg_server_assignment_count:n avg_xact_count:n avg_query_count:n avg_recv:n avg_sent:n avg_xact_time:n avg_query_time:n "
         + "avg_wait_time:n avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n";
 
     [Theory]
-    [InlineData("CLIENTS", Socket + " pinned")]
-    [InlineData("SERVERS", Socket)]
-    [InlineData("SOCKETS", Socket + Buffers)]
-    [InlineData("ACTIVE_SOCKETS", Socket + Buffers)]
-    [InlineData("POOLS", Pools + " pool_size:i")]
+    [InlineData("CLIENTS", SocketColumnList + " pinned")]
+    [InlineData("SERVERS", SocketColumnList)]
+    [InlineData("SOCKETS", SocketColumnList + BufferColumnList)]
+    [InlineData("ACTIVE_SOCKETS", SocketColumnList + BufferColumnList)]
+    [InlineData("POOLS", PoolColumnList + " pool_size:i")]
     [InlineData(
         "POOL_SIZES",
         "database user pool_size:i best:i least:i most:i phase xact_rate elasticity pressure signals changes:q"
@@ -58,7 +58,7 @@ public sealed class ShowColumnsTests
             + "current_client_connections:i"
     )]
     [InlineData("LISTS", "list items:i")]
-    [InlineData("STATS", PeerStats)]
+    [InlineData("STATS", StatsColumnList)]
     [InlineData(
         "STATS_TOTALS",
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
@@ -69,8 +69,8 @@ public sealed class ShowColumnsTests
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
             + "avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n"
     )]
-    [InlineData("DCP_CLIENTS", Socket + " pinned")]
-    [InlineData("DCP_POOLS", Pools + " pool_size:i")]
+    [InlineData("DCP_CLIENTS", SocketColumnList + " pinned")]
+    [InlineData("DCP_POOLS", PoolColumnList + " pool_size:i")]
     [InlineData(
         "DCP_STATS",
         "database total_server_assignment_count:n total_xact_count:n total_query_count:n total_received:n total_sent:n total_xact_time:n "
@@ -87,16 +87,16 @@ public sealed class ShowColumnsTests
     [InlineData("VERSION", "version")]
     [InlineData("DNS_HOSTS", "hostname ttl:q addrs")]
     [InlineData("DNS_ZONES", "zonename serial:q count:i")]
-    public Task Columns_are_PgBouncers_and_some_of_dcps(string show, string columns) =>
-        AssertColumnsAsync("", show, columns);
+    public Task Each_SHOW_has_PgBouncer_s_columns_plus_dcp_s_own(string subject, string columns) =>
+        AssertColumnsAsync("", subject, columns);
 
-    /// <summary>Release 1.26's: a reader with a fixed type of row takes no other.</summary>
+    /// <summary>The columns of PgBouncer 1.26. A reader with a fixed row type accepts no others.</summary>
     [Theory]
-    [InlineData("CLIENTS", Socket)]
-    [InlineData("SERVERS", Socket)]
-    [InlineData("SOCKETS", Socket + Buffers)]
-    [InlineData("POOLS", Pools)]
-    [InlineData("STATS", PeerStats)]
+    [InlineData("CLIENTS", SocketColumnList)]
+    [InlineData("SERVERS", SocketColumnList)]
+    [InlineData("SOCKETS", SocketColumnList + BufferColumnList)]
+    [InlineData("POOLS", PoolColumnList)]
+    [InlineData("STATS", StatsColumnList)]
     [InlineData(
         "STATS_TOTALS",
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
@@ -107,18 +107,18 @@ public sealed class ShowColumnsTests
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
             + "avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n"
     )]
-    [InlineData("DCP_POOLS", Pools + " pool_size:i")]
-    public Task In_PgBouncer_mode_only_its_columns_are_shown(string show, string columns) =>
-        AssertColumnsAsync("console_columns = pgbouncer", show, columns);
+    [InlineData("DCP_POOLS", PoolColumnList + " pool_size:i")]
+    public Task In_PgBouncer_mode_only_its_columns_are_shown(string subject, string columns) =>
+        AssertColumnsAsync("console_columns = pgbouncer", subject, columns);
 
-    private static async Task AssertColumnsAsync(string settings, string show, string columns)
+    private static async Task AssertColumnsAsync(string settings, string subject, string columns)
     {
         await using var harness = await PoolerHarness.StartAsync($"track_statements = 1\n{settings}");
-        var reply = harness.Connect("watcher").Query($"show {show.ToLowerInvariant()};");
+        var reply = harness.Connect("watcher").Query($"show {subject.ToLowerInvariant()};");
 
         Assert.Equal(columns, string.Join(' ', reply.Columns));
         Assert.Equal("SHOW", reply.Tag);
-        Assert.Equal($"T{new string('D', reply.Rows.Count)}CZ", reply.Types);
+        Assert.Equal($"T{new string('D', reply.Rows.Count)}CZ", reply.MessageTypes);
         Assert.All(reply.Rows, row => Assert.Equal(reply.Columns.Length, row.Length));
     }
 
@@ -146,7 +146,7 @@ public sealed class ShowColumnsTests
 
         Assert.Equal(
             stats.Select(stat => $"total_{stat}").Concat(stats.Select(stat => $"avg_{stat}")),
-            harness.Connect().Column("TOTALS", "name")
+            harness.Connect().ShowColumn("TOTALS", "name")
         );
     }
 
@@ -172,7 +172,7 @@ public sealed class ShowColumnsTests
                 "dns_queries",
                 "dns_pending",
             ],
-            harness.Connect().Column("LISTS", "list")
+            harness.Connect().ShowColumn("LISTS", "list")
         );
     }
 }

@@ -7,9 +7,11 @@ namespace Dcp.Tests.Admin;
 /// <summary>Keeps docs/show.md equal to the console's output.</summary>
 public sealed class ShowDocTests
 {
-    private const string Page = "docs/show.md";
+    private const string PagePath = "docs/show.md";
 
-    /// <summary>Tables that a sentence explains, most by the columns of another one.</summary>
+    /// <summary>
+    /// SHOW commands that the page explains in a sentence, mostly by referring to another one's columns.
+    /// </summary>
     private static readonly string[] s_withoutColumnTable =
     [
         "SERVERS",
@@ -20,7 +22,7 @@ public sealed class ShowDocTests
     ];
 
     /// <summary>Columns with which many tables begin; the page explains them with the first one.</summary>
-    private static readonly (string, string)[] s_common =
+    private static readonly (string, string)[] s_commonColumns =
     [
         ("database", "database entry"),
         ("user", "user that logs in to the database"),
@@ -40,15 +42,15 @@ public sealed class ShowDocTests
     public void The_page_has_every_column_with_its_meaning(string name)
     {
         var show = ShowTable.Find(name, asPgBouncer: false)!;
-        string[] known = name == "SOCKETS" ? [.. SocketColumns.Standard.Select(GetName)] : [];
+        string[] explainedColumns = name == "SOCKETS" ? [.. SocketColumns.Standard.Select(GetName)] : [];
         GeneratedPart.Check(
-            Page,
+            PagePath,
             name,
             GeneratedPart.Table(
                 "column | meaning",
                 from column in show.Columns.Zip(show.Descriptions)
-                where !known.Contains(column.First.Name) && column.Second != "always 0"
-                where name == "POOLS" || !s_common.Contains((column.First.Name, column.Second))
+                where !explainedColumns.Contains(column.First.Name) && column.Second != "always 0"
+                where name == "POOLS" || !s_commonColumns.Contains((column.First.Name, column.Second))
                 select $"`{column.First.Name}` | {column.Second}"
             )
         );
@@ -57,7 +59,7 @@ public sealed class ShowDocTests
     [Fact]
     public void Every_SHOW_and_every_metric_is_on_the_page()
     {
-        HashSet<string> words = [.. Repository.Read(Page).Split([' ', '\n', '`', ',', '.'])];
+        HashSet<string> words = [.. Repository.Read(PagePath).Split([' ', '\n', '`', ',', '.'])];
         Repository.AssertNone(
             ShowTable
                 .All.Select(show => show.Name)

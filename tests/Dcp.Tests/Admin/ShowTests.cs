@@ -41,7 +41,7 @@ public sealed class ShowTests
             pools.Rows[1]
         );
         Assert.Equal("COMMIT", busy.Query("COMMIT").Tag);
-        Assert.Equal(["1", "0"], console.Column("POOLS", "sv_idle"));
+        Assert.Equal(["1", "0"], console.ShowColumn("POOLS", "sv_idle"));
     }
 
     [Fact]
@@ -95,18 +95,18 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Sockets_have_the_states_of_lists()
+    public async Task SHOW_SOCKETS_uses_the_cl_and_sv_state_names()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
         harness.Connect("a", "app").Query("BEGIN");
 
-        Assert.Equal(["cl_active", "sv_active", "cl_active"], console.Column("SOCKETS", "state"));
-        Assert.Empty(console.Column("ACTIVE_SOCKETS", "state"));
+        Assert.Equal(["cl_active", "sv_active", "cl_active"], console.ShowColumn("SOCKETS", "state"));
+        Assert.Empty(console.ShowColumn("ACTIVE_SOCKETS", "state"));
     }
 
     [Fact]
-    public async Task A_login_leaves_the_server_that_may_serve_only_once_to_the_first_query()
+    public async Task With_a_zero_lifetime_the_login_s_server_still_runs_the_first_query()
     {
         await using var harness = await PoolerHarness.StartAsync("server_lifetime = 0");
         var client = harness.Connect("a", "app");
@@ -127,7 +127,7 @@ public sealed class ShowTests
 
         Assert.Equal(7, console.Query("SHOW CLIENTS").Rows.Count);
         Assert.Equal(6, console.Query("SHOW SERVERS").Rows.Count);
-        Assert.Equal(["6", "0"], console.Column("POOLS", "sv_active"));
+        Assert.Equal(["6", "0"], console.ShowColumn("POOLS", "sv_active"));
     }
 
     [Fact]
@@ -231,7 +231,7 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Config_follows_set()
+    public async Task SHOW_CONFIG_reflects_SET()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
@@ -289,7 +289,7 @@ public sealed class ShowTests
         Assert.Equal(("1", "1000000"), (stats[0, "avg_query_count"], stats[0, "avg_xact_time"]));
         Assert.Equal("1", stats[1, "total_client_login_count"]);
 
-        // Two periods later all of that is history.
+        // Two periods later, the averages no longer include those queries.
         harness.Transport.Advance(TimeSpan.FromSeconds(25));
         var later = console.Query("SHOW STATS");
         Assert.Equal(

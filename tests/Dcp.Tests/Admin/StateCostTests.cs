@@ -8,11 +8,11 @@ namespace Dcp.Tests.Admin;
 /// <summary>The cost of session state on the console, and the problem that a high cost causes.</summary>
 public sealed class StateCostTests
 {
-    private static readonly StateCause s_job = new(
+    private static readonly StateCause s_listenCause = new(
         StoredFingerprint.FromSql("select add_job(1)"u8),
         "calls add_job, which runs LISTEN"
     );
-    private static readonly StateCause s_tenant = new(
+    private static readonly StateCause s_settingCause = new(
         StoredFingerprint.FromSql("select enter(1)"u8),
         "calls enter, which sets app.id"
     );
@@ -35,8 +35,8 @@ public sealed class StateCostTests
     {
         await using var harness = await PoolerHarness.StartAsync();
         var pool = GetPool(harness);
-        AdvancePeriod(harness, pool, 10, 1, s_job with { Reason = "calls \u001b[2J\nf" });
-        AdvancePeriod(harness, pool, 10, 3, s_tenant);
+        AdvancePeriod(harness, pool, 10, 1, s_listenCause with { Reason = "calls \u001b[2J\nf" });
+        AdvancePeriod(harness, pool, 10, 3, s_settingCause);
 
         Assert.Equal(
             [
@@ -54,8 +54,8 @@ public sealed class StateCostTests
         var pool = GetPool(harness);
         var problems = harness.Pooler.Log.Problems;
 
-        AdvancePeriod(harness, pool, 10_000, 9_000, s_job);
-        AdvancePeriod(harness, pool, 10_000, 9_000, s_job);
+        AdvancePeriod(harness, pool, 10_000, 9_000, s_listenCause);
+        AdvancePeriod(harness, pool, 10_000, 9_000, s_listenCause);
         Assert.Equal(
             "app/app: session state is expensive: 90 % of transactions cause a state query or a reset. "
                 + "The top statement, \"select add_job(?)\", calls add_job, which runs LISTEN. "
@@ -64,7 +64,7 @@ public sealed class StateCostTests
         );
 
         // This share is too small to begin a problem, but large enough to keep one.
-        AdvancePeriod(harness, pool, 1_000, 200, s_tenant);
+        AdvancePeriod(harness, pool, 1_000, 200, s_settingCause);
         var problem = Assert.Single(problems.All);
         Assert.Equal(
             (ProblemKind.State, "app/app", 1, null),
@@ -73,7 +73,7 @@ public sealed class StateCostTests
         Assert.Contains("which sets app.id. Use SET LOCAL", problem.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("harmless_functions", problem.Text, StringComparison.Ordinal);
 
-        AdvancePeriod(harness, pool, 1_000, 10, s_tenant);
+        AdvancePeriod(harness, pool, 1_000, 10, s_settingCause);
         Assert.NotNull(Assert.Single(problems.All).Until);
     }
 
@@ -82,13 +82,17 @@ public sealed class StateCostTests
     [InlineData(10_000, 2_000, 2_000)]
     [InlineData(50, 50, 50)]
     [InlineData(10_000, 10_000, 0)]
-    public async Task A_small_share_a_quiet_pool_and_a_short_burst_are_not_a_problem(int all, int first, int second)
+    public async Task A_small_share_a_quiet_pool_and_a_short_burst_are_not_a_problem(
+        int transactions,
+        int first,
+        int second
+    )
     {
         await using var harness = await PoolerHarness.StartAsync();
         var pool = GetPool(harness);
 
-        foreach (var costly in (int[])[first, second, first, second])
-            AdvancePeriod(harness, pool, all, costly, s_job);
+        foreach (var costlyCount in (int[])[first, second, first, second])
+            AdvancePeriod(harness, pool, transactions, costlyCount, s_listenCause);
 
         Assert.Empty(harness.Pooler.Log.Problems.All);
     }
@@ -98,8 +102,8 @@ public sealed class StateCostTests
     {
         await using var harness = await PoolerHarness.StartAsync();
         var pool = GetPool(harness);
-        AdvancePeriod(harness, pool, 1_000, 1_000, s_job);
-        AdvancePeriod(harness, pool, 1_000, 1_000, s_job);
+        AdvancePeriod(harness, pool, 1_000, 1_000, s_listenCause);
+        AdvancePeriod(harness, pool, 1_000, 1_000, s_listenCause);
 
         harness.Pooler.Host.Pools.RemovePools(pool.Database);
         harness.Transport.Advance(StateCostMonitor.Period);
@@ -116,14 +120,20 @@ public sealed class StateCostTests
     }
 
     /// <summary>Lets a period pass, in which some transactions cause a probe and a reset each.</summary>
-    private static void AdvancePeriod(PoolerHarness harness, Pool pool, int transactions, int costly, StateCause cause)
+    private static void AdvancePeriod(
+        PoolerHarness harness,
+        Pool pool,
+        int transactions,
+        int costlyCount,
+        StateCause cause
+    )
     {
         var counters = pool.CountersByReactor[0];
         counters.Transactions += transactions;
-        counters.StateProbes += costly;
-        counters.Resets += costly;
+        counters.StateProbes += costlyCount;
+        counters.Resets += costlyCount;
         var cost = pool.Database.StateCosts.GetOrAdd(pool.User.Name, cause);
-        for (var i = 0; i < costly; i++)
+        for (var i = 0; i < costlyCount; i++)
         {
             cost.RecordProbe();
             cost.RecordReset();
@@ -132,6 +142,6 @@ public sealed class StateCostTests
         harness.Transport.Advance(StateCostMonitor.Period);
     }
 
-    private static string[] Rows(PoolerHarness harness, string show) =>
-        [.. harness.Connect("watcher").Query($"SHOW {show}").Rows.Select(row => string.Join('|', row))];
+    private static string[] Rows(PoolerHarness harness, string subject) =>
+        [.. harness.Connect("watcher").Query($"SHOW {subject}").Rows.Select(row => string.Join('|', row))];
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Tests.Admin;
 
-/// <summary>PgBouncer's times have the wait for a server in them, dcp's have not.</summary>
+/// <summary>PgBouncer's times include the wait for a server; dcp's do not.</summary>
 public sealed class StatsTimeTests
 {
     [Theory]
@@ -18,13 +18,15 @@ public sealed class StatsTimeTests
     [InlineData("pgbouncer", "DCP_STATS", "total_xact_time", 4)]
     [InlineData("pgbouncer", "DCP_STATS", "total_xact_server_time", 2)]
     public async Task A_wait_counts_in_PgBouncer_s_times_but_not_in_dcp_s(
-        string columns,
-        string show,
+        string columnMode,
+        string subject,
         string column,
         int seconds
     )
     {
-        await using var harness = await PoolerHarness.StartAsync($"default_pool_size = 1\nconsole_columns = {columns}");
+        await using var harness = await PoolerHarness.StartAsync(
+            $"default_pool_size = 1\nconsole_columns = {columnMode}"
+        );
         var console = harness.Connect();
         var first = harness.Connect("a", "app");
         var second = harness.Connect("b", "app");
@@ -33,16 +35,18 @@ public sealed class StatsTimeTests
         harness.Transport.Advance(TimeSpan.FromSeconds(2));
         first.Query("COMMIT");
 
-        var stat = long.Parse(console.Column(show, column)[0]!, CultureInfo.InvariantCulture);
+        var stat = long.Parse(console.ShowColumn(subject, column)[0]!, CultureInfo.InvariantCulture);
         Assert.InRange(stat, seconds * 1_000_000, (seconds * 1_000_000) + 100);
     }
 
     [Theory]
     [InlineData("dcp", 0)]
     [InlineData("pgbouncer", 666_666)]
-    public async Task The_mean_includes_the_wait_only_in_PgBouncer_s_columns(string columns, long microseconds)
+    public async Task The_mean_includes_the_wait_only_in_PgBouncer_s_columns(string columnMode, long microseconds)
     {
-        await using var harness = await PoolerHarness.StartAsync($"default_pool_size = 1\nconsole_columns = {columns}");
+        await using var harness = await PoolerHarness.StartAsync(
+            $"default_pool_size = 1\nconsole_columns = {columnMode}"
+        );
         var console = harness.Connect();
         var first = harness.Connect("a", "app");
         var second = harness.Connect("b", "app");
@@ -52,7 +56,7 @@ public sealed class StatsTimeTests
         first.Query("COMMIT");
 
         // One of three queries has waited for two seconds.
-        var mean = long.Parse(console.Column("STATS", "avg_query_time")[0]!, CultureInfo.InvariantCulture);
+        var mean = long.Parse(console.ShowColumn("STATS", "avg_query_time")[0]!, CultureInfo.InvariantCulture);
         Assert.InRange(mean, microseconds, microseconds + 100);
     }
 }

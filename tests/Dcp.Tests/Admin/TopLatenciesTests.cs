@@ -7,10 +7,10 @@ public sealed class TopLatenciesTests
     [Fact]
     public void The_times_of_a_pool_that_a_reload_replaced_are_added_to_its_successors()
     {
-        TopSample reading = new(0, new Dictionary<string, IReadOnlyList<TopRow>> { ["HISTOGRAMS"] = [Row(3), Row(4)] });
+        TopSample sample = new(0, new Dictionary<string, IReadOnlyList<TopRow>> { ["HISTOGRAMS"] = [Row(3), Row(4)] });
 
-        Assert.Equal(7, TopLatencies.Between(null, reading)[("app", "u", "total")].Count);
-        Assert.Equal(0, TopLatencies.Between(reading, reading)[("app", "u", "total")].Count);
+        Assert.Equal(7, TopLatencies.Between(null, sample)[("app", "u", "total")].Count);
+        Assert.Equal(0, TopLatencies.Between(sample, sample)[("app", "u", "total")].Count);
     }
 
     private static TopRow Row(int count) =>

@@ -4,25 +4,25 @@ namespace Dcp.Tests.Admin;
 
 public sealed class TopScreenTests
 {
-    private const string Pools =
+    private const string PoolColumnList =
         "database,user,cl_active,cl_waiting,sv_active,sv_idle,sv_used,sv_login,maxwait,maxwait_us,pool_mode,pool_size";
 
     [Fact]
     public void Rates_and_quantiles_are_of_what_happened_between_two_readings()
     {
-        var screen = Text(
+        var screen = Render(
             new TopScreen(
-                Reading(
+                CreateSample(
                     ("HISTOGRAMS", "database,user,what,le_us,count", ["app,u,total,1000,900", "app,u,server,1000,900"]),
-                    ("POOLS", Pools, ["app,u,4,0,2,1,0,0,0,0,transaction,10"])
+                    ("POOLS", PoolColumnList, ["app,u,4,0,2,1,0,0,0,0,transaction,10"])
                 ),
-                Reading(
+                CreateSample(
                     (
                         "HISTOGRAMS",
                         "database,user,what,le_us,count",
                         ["app,u,total,1000,900", "app,u,total,4000,98", "app,u,total,16000,2", "app,u,server,1000,1100"]
                     ),
-                    ("POOLS", Pools, ["app,u,4,3,2,1,0,0,2,500000,transaction,10"])
+                    ("POOLS", PoolColumnList, ["app,u,4,3,2,1,0,0,2,500000,transaction,10"])
                 ),
                 seconds: 2
             )
@@ -40,10 +40,10 @@ public sealed class TopScreenTests
     [Fact]
     public void Problems_of_the_host_come_first_and_past_ones_are_omitted()
     {
-        var screen = Text(
+        var screen = Render(
             new TopScreen(
                 null,
-                Reading(
+                CreateSample(
                     (
                         "PROBLEMS",
                         "kind,until,text",
@@ -63,7 +63,7 @@ public sealed class TopScreenTests
         var text = $"select {new string('x', 300)}";
         TopScreen screen = new(
             null,
-            Reading(
+            CreateSample(
                 (
                     "STATEMENTS",
                     "database,user,calls,total_ms,mean_ms,max_ms,wait_ms,send_ms,errors,database_ms,statement",
@@ -72,10 +72,13 @@ public sealed class TopScreenTests
             ),
             0
         );
-        var narrow = Text(screen, 80);
+        var narrow = Render(screen, 80);
 
-        Assert.Matches(@"\nLAST HOUR +TIME +CALLS +MEAN +LONGEST +WAITING +SENDING +ERRORS +STATEMENT\n", Text(screen));
-        Assert.Matches(@"\nshop/anna +60% +1,200 +5\.0ms +900ms +50% +0% +2 +select x+", Text(screen));
+        Assert.Matches(
+            @"\nLAST HOUR +TIME +CALLS +MEAN +LONGEST +WAITING +SENDING +ERRORS +STATEMENT\n",
+            Render(screen)
+        );
+        Assert.Matches(@"\nshop/anna +60% +1,200 +5\.0ms +900ms +50% +0% +2 +select x+", Render(screen));
         Assert.Matches(@"\nshop/anna +60% .* +select x+…\n", narrow);
         Assert.Matches(@"\nshop/anna +40% .* +select \?\n", narrow);
         Assert.All(narrow.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
@@ -84,31 +87,35 @@ public sealed class TopScreenTests
     [Fact]
     public void The_cost_of_session_state_is_shown_only_while_it_grows()
     {
-        const string costs = "database,user,transactions,questions,cleanings,restores,own_answers";
-        const string causes = "database,user,questions,cleanings,statement,reason";
-        var before = Reading(
-            ("STATE_COSTS", costs, ["app,u,100,100,100,0,0", "calm,u,0,9,9,0,0"]),
-            ("STATE_CAUSES", causes, ["app,u,100,100,select old(),calls old"])
+        const string costColumns = "database,user,transactions,questions,cleanings,restores,own_answers";
+        const string causeColumns = "database,user,questions,cleanings,statement,reason";
+        var before = CreateSample(
+            ("STATE_COSTS", costColumns, ["app,u,100,100,100,0,0", "calm,u,0,9,9,0,0"]),
+            ("STATE_CAUSES", causeColumns, ["app,u,100,100,select old(),calls old"])
         );
-        var now = Reading(
-            ("STATE_COSTS", costs, ["app,u,200,180,160,4,2", "calm,u,500,9,9,0,0"]),
-            ("STATE_CAUSES", causes, ["app,u,100,100,select old(),calls old", "app,u,80,60,select f(),calls \u001bf"])
+        var now = CreateSample(
+            ("STATE_COSTS", costColumns, ["app,u,200,180,160,4,2", "calm,u,500,9,9,0,0"]),
+            (
+                "STATE_CAUSES",
+                causeColumns,
+                ["app,u,100,100,select old(),calls old", "app,u,80,60,select f(),calls \u001bf"]
+            )
         );
-        var screen = Text(new TopScreen(before, now, 2));
+        var screen = Render(new TopScreen(before, now, 2));
 
         Assert.Matches(@"\nSESSION STATE .*\napp/u +40 +30 +2 +1\n\n", screen);
         Assert.Matches(@"\nSTATE CAUSES .*\napp/u +40 +30 +select f\(\)\n  calls \ufffdf\n$", screen);
-        Assert.DoesNotMatch("SESSION STATE|STATE CAUSES", Text(new TopScreen(now, now, 2)));
+        Assert.DoesNotMatch("SESSION STATE|STATE CAUSES", Render(new TopScreen(now, now, 2)));
     }
 
     [Fact]
     public void Expensive_session_state_follows_other_problems_and_its_advice_fits_a_narrow_screen() =>
         Assert.Contains(
             "\ndisk full\nsession state is\nexpensive. Use SET\nLOCAL.\n",
-            Text(
+            Render(
                 new TopScreen(
                     null,
-                    Reading(
+                    CreateSample(
                         (
                             "PROBLEMS",
                             "kind,until,text",
@@ -125,10 +132,10 @@ public sealed class TopScreenTests
     [Fact]
     public void A_client_that_holds_its_server_for_long_is_listed_below_the_problems()
     {
-        var screen = Text(
+        var screen = Render(
             new TopScreen(
                 null,
-                Reading(
+                CreateSample(
                     (
                         "HOLDERS",
                         "database,user,id,application_name,state,state_ms,server_pid,statement",
@@ -155,10 +162,10 @@ public sealed class TopScreenTests
     public void A_database_that_no_client_has_used_does_not_count_as_reachable() =>
         Assert.Contains(
             "\ndatabases 1 of 2 reachable, 1 not tried yet",
-            Text(
+            Render(
                 new TopScreen(
                     null,
-                    Reading(
+                    CreateSample(
                         (
                             "TARGETS",
                             "owner,kind,status,total_connections",
@@ -175,22 +182,39 @@ public sealed class TopScreenTests
     public void A_single_reading_has_no_rate() =>
         Assert.Matches(
             @"app +u +4 +0 +0 +2 +1 +10 +- +- +0 +0 +transaction",
-            Text(new TopScreen(null, Reading(("POOLS", Pools, ["app,u,4,0,2,1,0,0,0,0,transaction,10"])), 0))
+            Render(
+                new TopScreen(
+                    null,
+                    CreateSample(("POOLS", PoolColumnList, ["app,u,4,0,2,1,0,0,0,0,transaction,10"])),
+                    0
+                )
+            )
         );
 
     [Fact]
     public void A_long_name_leaves_room_for_the_numbers_of_a_narrow_screen()
     {
         var name = $"tenant_{new string('x', 60)}_eu";
-        var screen = Text(
-            new TopScreen(null, Reading(("POOLS", Pools, [$"{name},u,4,0,2,1,0,0,0,0,transaction,10"])), 0),
+        var screen = Render(
+            new TopScreen(
+                null,
+                CreateSample(("POOLS", PoolColumnList, [$"{name},u,4,0,2,1,0,0,0,0,transaction,10"])),
+                0
+            ),
             80
         );
 
         Assert.Matches(@"\ntenant_x+…x+_eu +u +4 +0 +0 +2 +1 +10 +-", screen);
         Assert.Contains(
             $"{name}  u",
-            Text(new TopScreen(null, Reading(("POOLS", Pools, [$"{name},u,4,0,2,1,0,0,0,0,transaction,10"])), 0), 200),
+            Render(
+                new TopScreen(
+                    null,
+                    CreateSample(("POOLS", PoolColumnList, [$"{name},u,4,0,2,1,0,0,0,0,transaction,10"])),
+                    0
+                ),
+                200
+            ),
             StringComparison.Ordinal
         );
     }
@@ -198,10 +222,10 @@ public sealed class TopScreenTests
     [Fact]
     public void Targets_that_are_down_are_reported_at_the_top_and_listed_first()
     {
-        var screen = Text(
+        var screen = Render(
             new TopScreen(
                 null,
-                Reading(
+                CreateSample(
                     (
                         "TARGETS",
                         "owner,kind,name,address,status",
@@ -229,10 +253,10 @@ public sealed class TopScreenTests
     public void An_unreachable_database_is_listed_once_with_the_reason()
     {
         const string problem = "database \"c\" is not reachable: x:5432: Connection refused";
-        var screen = Text(
+        var screen = Render(
             new TopScreen(
                 null,
-                Reading(
+                CreateSample(
                     (
                         "TARGETS",
                         "owner,kind,name,address,status,last_check",
@@ -260,8 +284,8 @@ public sealed class TopScreenTests
     {
         TopScreen screen = new(
             null,
-            Reading(
-                ("POOLS", Pools, ["shop,anna,5,7,5,0,0,0,7,0,transaction,5"]),
+            CreateSample(
+                ("POOLS", PoolColumnList, ["shop,anna,5,7,5,0,0,0,7,0,transaction,5"]),
                 (
                     "TARGETS",
                     "owner,kind,name,address,status,role,connections,weight,connect_errors,history,last_check",
@@ -270,12 +294,12 @@ public sealed class TopScreenTests
             ),
             0
         );
-        var narrow = Text(screen, 80);
+        var narrow = Render(screen, 80);
 
         Assert.All(narrow.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
         Assert.Matches(@"POOL +USER +CLIENTS +WAITING +LONGEST +ACTIVE +IDLE +SIZE +TX/S +QUERIES/S *\n", narrow);
         Assert.Matches(@"reports/127\.0\.0\.1 +(127.0.0.1:5999 +)?DOWN +0 .*L4CON Connection refused\n", narrow);
-        Assert.Matches("MODE\n", Text(screen, 160));
+        Assert.Matches("MODE\n", Render(screen, 160));
     }
 
     [Fact]
@@ -283,10 +307,10 @@ public sealed class TopScreenTests
     {
         TopScreen screen = new(
             null,
-            Reading(
+            CreateSample(
                 (
                     "POOLS",
-                    Pools,
+                    PoolColumnList,
                     ["a,u,1,0,0,0,0,0,0,0,session,5", "b,u,3,0,0,0,0,0,0,0,session,5", "c,v,2,9,0,0,0,0,0,0,session,5"]
                 )
             ),
@@ -307,7 +331,7 @@ public sealed class TopScreenTests
     public void The_first_line_reports_since_when_dcp_has_not_answered() =>
         Assert.StartsWith(
             "1.2  no response since 12:00:00\n",
-            Text(new TopScreen(null, Reading(("VERSION", "version", ["1.2"])), 0), isOld: true),
+            Render(new TopScreen(null, CreateSample(("VERSION", "version", ["1.2"])), 0), isStale: true),
             StringComparison.Ordinal
         );
 
@@ -326,12 +350,13 @@ public sealed class TopScreenTests
     [InlineData(850, "850us")]
     [InlineData(4_200, "4.2ms")]
     [InlineData(2_500_000, "2.5s")]
-    public void Times_are_short(double microseconds, string text) => Assert.Equal(text, TopNumbers.Time(microseconds));
+    public void Times_are_short(double microseconds, string text) =>
+        Assert.Equal(text, TopNumbers.FormatTime(microseconds));
 
-    private static string Text(TopScreen screen, int width = 200, bool isOld = false)
+    private static string Render(TopScreen screen, int width = 200, bool isStale = false)
     {
         System.Text.StringBuilder text = new();
-        foreach (var line in screen.Header("12:00:00", isOld, width).Concat(screen.Body(width)))
+        foreach (var line in screen.Header("12:00:00", isStale, width).Concat(screen.Body(width)))
         {
             TopRenderer.Render(text, line, width, colours: false);
             text.Append('\n');
@@ -340,7 +365,7 @@ public sealed class TopScreenTests
         return text.ToString();
     }
 
-    private static TopSample Reading(params (string Show, string Columns, string[] Rows)[] tables) =>
+    private static TopSample CreateSample(params (string Show, string Columns, string[] Rows)[] tables) =>
         new(
             0,
             tables.ToDictionary(

@@ -5,12 +5,18 @@ namespace Dcp.Tests.Bench;
 
 public sealed class BenchTableTests
 {
-    private static readonly BenchSample Fast = new(1000, 0, 10000, 0.1, 12.5, 0.09, 0.5, 0.9);
+    private static readonly BenchSample s_fastSample = new(1000, 0, 10000, 0.1, 12.5, 0.09, 0.5, 0.9);
 
     [Fact]
-    public void A_series_that_ended_is_shown_with_its_reason_beside_the_others()
+    public void A_failed_series_is_shown_with_its_error_beside_the_others()
     {
-        BenchSeries dcp = new("simple", 16, "dcp", [Fast, Fast with { TransactionsPerSecond = 12000 }], null);
+        BenchSeries dcp = new(
+            "simple",
+            16,
+            "dcp",
+            [s_fastSample, s_fastSample with { TransactionsPerSecond = 12000 }],
+            null
+        );
         var pgbouncer = dcp with { Target = "pgbouncer", Samples = [], Error = "server [1] said no" };
 
         var text = Write(dcp, pgbouncer);
@@ -24,11 +30,11 @@ public sealed class BenchTableTests
     [Fact]
     public void Two_whole_series_are_compared()
     {
-        BenchSeries dcp = new("simple", 16, "dcp", [Fast], null);
+        BenchSeries dcp = new("simple", 16, "dcp", [s_fastSample], null);
         var pgbouncer = dcp with
         {
             Target = "pgbouncer",
-            Samples = [Fast with { CpuMicroseconds = 25, TransactionsPerSecond = 5000 }],
+            Samples = [s_fastSample with { CpuMicroseconds = 25, TransactionsPerSecond = 5000 }],
         };
 
         Assert.Contains(
@@ -39,9 +45,9 @@ public sealed class BenchTableTests
     }
 
     [Fact]
-    public void Several_works_get_a_row_of_ratios_each()
+    public void Each_workload_gets_its_own_row_of_ratios()
     {
-        var sample = Fast with { CpuMicroseconds = 10, DatabaseCpuMicroseconds = 70 };
+        var sample = s_fastSample with { CpuMicroseconds = 10, DatabaseCpuMicroseconds = 70 };
         var slow = sample with { TransactionsPerSecond = 2500, CpuMicroseconds = 20, DatabaseCpuMicroseconds = 220 };
 
         var text = Write(

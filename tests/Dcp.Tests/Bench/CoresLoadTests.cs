@@ -15,13 +15,13 @@ public sealed class CoresLoadTests
         CoresOptions options = new()
         {
             Clients = [4],
-            Pool = 2,
+            PoolSize = 2,
             Mode = mode,
         };
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromMinutes(1));
 
-        await CoresRunner.RunFixedCountAsync(options, 200, limit.Token);
+        await CoresRunner.RunFixedCountAsync(options, 200, timeout.Token);
     }
 
     [Fact]

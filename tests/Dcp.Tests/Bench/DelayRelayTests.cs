@@ -16,18 +16,18 @@ public sealed class DelayRelayTests
         using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(IPAddress.Loopback, relay.Port, cancellation);
         using var server = await listener.AcceptSocketAsync(cancellation);
-        await using NetworkStream atClient = new(client);
-        await using NetworkStream atServer = new(server);
+        await using NetworkStream clientStream = new(client);
+        await using NetworkStream serverStream = new(server);
         var sent = new byte[1_000_000];
         new Random(1).NextBytes(sent);
 
-        foreach (var (from, to) in new[] { (client, atServer), (server, atClient) })
+        foreach (var (from, to) in new[] { (client, serverStream), (server, clientStream) })
         {
             using MemoryStream received = new();
-            var receiving = to.CopyToAsync(received, cancellation);
+            var receiveTask = to.CopyToAsync(received, cancellation);
             await from.SendAsync(sent, cancellation);
             from.Shutdown(SocketShutdown.Send);
-            await receiving;
+            await receiveTask;
             Assert.Equal(sent, received.ToArray());
         }
     }

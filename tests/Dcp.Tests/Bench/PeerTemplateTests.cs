@@ -29,7 +29,7 @@ public sealed class PeerTemplateTests : IDisposable
     [Theory]
     [InlineData(true, "port 5\nsecret k { }")]
     [InlineData(false, "port 5\nopen")]
-    public void Words_are_filled_in_and_lines_chosen(bool tls, string expected)
+    public void Placeholders_are_expanded_and_conditional_lines_selected(bool tls, string expected)
     {
         Dictionary<string, string> values = new() { ["port"] = "5", ["key"] = "k" };
 
@@ -40,7 +40,7 @@ public sealed class PeerTemplateTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_command_it_is_rejected() =>
+    public void A_template_without_a_command_is_rejected() =>
         Assert.Contains(
             "missing line 'command = PROGRAM ARGUMENTS'",
             Assert.Throws<BenchException>(() => Read("port = 5\n")).Message,

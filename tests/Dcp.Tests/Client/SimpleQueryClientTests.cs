@@ -6,7 +6,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Client;
 
-/// <summary>The client over a stream that has the server's answers ready.</summary>
+/// <summary>Tests the client on a stream of canned server responses.</summary>
 public sealed class SimpleQueryClientTests
 {
     private static readonly SimpleQuerySettings s_settings = new(
@@ -25,7 +25,7 @@ public sealed class SimpleQueryClientTests
         BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
     }
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Rows_are_found_by_the_names_of_their_columns()
@@ -36,7 +36,7 @@ public sealed class SimpleQueryClientTests
         BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
         using var client = await LogInAsync();
 
-        var response = await client.QueryAsync("SHOW X", Token);
+        var response = await client.QueryAsync("SHOW X", Cancellation);
 
         Assert.Equal("SHOW", response.Tag);
         Assert.Equal(["1", null], Assert.Single(response.Rows));
@@ -52,18 +52,18 @@ public sealed class SimpleQueryClientTests
         BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
         using var client = await LogInAsync();
 
-        var error = await Assert.ThrowsAsync<ServerErrorException>(() => client.QueryAsync("X", Token));
+        var error = await Assert.ThrowsAsync<ServerErrorException>(() => client.QueryAsync("X", Cancellation));
 
         Assert.Equal(("42601", "no such thing"), (error.SqlState, error.Message));
-        Assert.Equal("PAUSE", (await client.QueryAsync("PAUSE", Token)).Tag);
+        Assert.Equal("PAUSE", (await client.QueryAsync("PAUSE", Cancellation)).Tag);
     }
 
     [Fact]
-    public async Task A_server_that_ends_the_connection_has_not_answered()
+    public async Task A_disconnect_before_the_response_throws_an_IOException()
     {
         using var client = await LogInAsync();
 
-        await Assert.ThrowsAsync<IOException>(() => client.QueryAsync("SHUTDOWN", Token));
+        await Assert.ThrowsAsync<IOException>(() => client.QueryAsync("SHUTDOWN", Cancellation));
     }
 
     [Fact]
@@ -71,13 +71,19 @@ public sealed class SimpleQueryClientTests
     {
         var settings = s_settings with { EndPoint = SimpleQuerySettings.CreateUnixEndPoint("/nowhere/.s.PGSQL.5432") };
 
-        var error = await Assert.ThrowsAsync<SocketException>(() => SimpleQueryClient.ConnectAsync(settings, Token));
+        var error = await Assert.ThrowsAsync<SocketException>(() =>
+            SimpleQueryClient.ConnectAsync(settings, Cancellation)
+        );
 
         Assert.Equal("no such socket", error.Message);
     }
 
     private Task<SimpleQueryClient> LogInAsync() =>
-        SimpleQueryClient.LogInAsync(new CannedResponseStream(_responses.WrittenSpan.ToArray()), s_settings, Token);
+        SimpleQueryClient.LogInAsync(
+            new CannedResponseStream(_responses.WrittenSpan.ToArray()),
+            s_settings,
+            Cancellation
+        );
 
     /// <summary>A server's side of a stream: accepts writes, and returns the prepared bytes a few at a time.</summary>
     private sealed class CannedResponseStream(byte[] bytes) : MemoryStream(bytes)

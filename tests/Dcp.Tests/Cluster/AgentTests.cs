@@ -6,7 +6,7 @@ using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Cluster;
 
-/// <summary>The agents as Pacemaker calls them, as far as no daemon is needed.</summary>
+/// <summary>The agents as Pacemaker calls them, for the actions that need no daemon.</summary>
 [Collection<StartsProcesses>]
 public sealed class AgentTests : IDisposable
 {
@@ -83,7 +83,7 @@ public sealed class AgentTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_advertisement_says_who_has_the_address_now()
+    public void A_neighbour_advertisement_has_the_VIP_and_its_hardware_address()
     {
         var message = AddressAnnouncer.CreateMessage(IPAddress.Parse("2001:db8::250"), [2, 0xdc, 0, 0, 0, 7]);
 

@@ -12,7 +12,7 @@ public sealed class CibTests
         Vips = [new Vip(IPAddress.Parse("10.0.0.100"), 24), new Vip(IPAddress.Parse("10.0.0.101"), 24)],
     };
 
-    private static readonly XElement s_cib = Cib.Document(s_model);
+    private static readonly XElement s_cib = Cib.CreateDocument(s_model);
 
     [Fact]
     public void No_id_is_used_twice() =>
@@ -31,11 +31,11 @@ public sealed class CibTests
         var clone = Assert.Single(s_cib.Descendants("clone"));
 
         Assert.Equal("pooler", (string?)Assert.Single(clone.Elements("primitive")).Attribute("type"));
-        Assert.Equal(["vip1", "vip2"], Primitives("vip"));
+        Assert.Equal(["vip1", "vip2"], GetPrimitiveIds("vip"));
         Assert.All(
             s_cib
                 .Descendants("rsc_colocation")
-                .Where(rule => (string?)rule.Attribute("with-rsc") == ResourceNames.Clone),
+                .Where(rule => (string?)rule.Attribute("with-rsc") == ResourceNames.PoolerClone),
             rule => Assert.Equal("INFINITY", (string?)rule.Attribute("score"))
         );
     }
@@ -43,7 +43,7 @@ public sealed class CibTests
     [Fact]
     public void Every_host_has_a_fence_device_which_never_runs_on_it()
     {
-        Assert.Equal("true", Option("stonith-enabled"));
+        Assert.Equal("true", GetClusterOption("stonith-enabled"));
         foreach (var node in s_model.Nodes)
         {
             var device = ResourceNames.Fence(node);
@@ -52,7 +52,7 @@ public sealed class CibTests
                 (node, "-INFINITY"),
                 ((string?)location.Attribute("node"), (string?)location.Attribute("score"))
             );
-            Assert.Equal(node, Parameter(device, "pcmk_host_list"));
+            Assert.Equal(node, GetResourceParameter(device, "pcmk_host_list"));
         }
     }
 
@@ -60,10 +60,7 @@ public sealed class CibTests
     [InlineData("plug=i-1", "plug")]
     [InlineData("ip=10.0.1.1", null)]
     [InlineData("plug=i-1 pcmk_host_argument=nodename", "nodename")]
-    public void An_agent_gets_the_plug_that_is_written_whatever_else_Pacemaker_would_name_to_it(
-        string parameters,
-        string? argument
-    )
+    public void A_configured_plug_sets_pcmk_host_argument_unless_that_is_given(string parameters, string? argument)
     {
         FenceDevice device = new(
             "ha1",
@@ -76,7 +73,7 @@ public sealed class CibTests
             ]
         );
 
-        var pairs = Cib.Document(s_model with { Fencing = [device] }).Descendants("nvpair");
+        var pairs = Cib.CreateDocument(s_model with { FenceDevices = [device] }).Descendants("nvpair");
 
         Assert.Equal(
             argument,
@@ -88,7 +85,7 @@ public sealed class CibTests
     }
 
     [Fact]
-    public void The_oldest_schema_that_knows_all_of_it_is_asked_for() =>
+    public void The_CIB_uses_the_oldest_sufficient_schema() =>
         Assert.Equal("pacemaker-3.0", (string?)s_cib.Attribute("validate-with"));
 
     [Fact]
@@ -96,7 +93,7 @@ public sealed class CibTests
         Assert.Equal(
             "false",
             (string?)
-                Cib.Options(s_model with { Fencing = [] })
+                Cib.Options(s_model with { FenceDevices = [] })
                     .Descendants("nvpair")
                     .Single(pair => (string?)pair.Attribute("name") == "stonith-enabled")
                     .Attribute("value")
@@ -107,7 +104,7 @@ public sealed class CibTests
     {
         Assert.Single(s_cib.Descendants("rsc_colocation"), rule => (string?)rule.Attribute("with-rsc") == "vip1");
         Assert.Equal(
-            [ResourceNames.DatabaseAttribute, ResourceNames.PortAttribute],
+            [ResourceNames.ReachabilityAttribute, ResourceNames.PortAttribute],
             s_cib.Descendants("expression").Select(found => (string?)found.Attribute("attribute")).Distinct().Order()
         );
 
@@ -115,7 +112,7 @@ public sealed class CibTests
         Assert.All(s_cib.Descendants("rule"), rule => Assert.True((int)rule.Attribute("score")! > 0));
     }
 
-    private static string[] Primitives(string type) =>
+    private static string[] GetPrimitiveIds(string type) =>
         [
             .. s_cib
                 .Descendants("primitive")
@@ -123,7 +120,7 @@ public sealed class CibTests
                 .Select(found => (string)found.Attribute("id")!),
         ];
 
-    private static string? Option(string name) =>
+    private static string? GetClusterOption(string name) =>
         (string?)
             s_cib
                 .Descendants("crm_config")
@@ -131,7 +128,7 @@ public sealed class CibTests
                 .Single(pair => (string?)pair.Attribute("name") == name)
                 .Attribute("value");
 
-    private static string? Parameter(string resource, string name) =>
+    private static string? GetResourceParameter(string resource, string name) =>
         (string?)
             s_cib
                 .Descendants("primitive")

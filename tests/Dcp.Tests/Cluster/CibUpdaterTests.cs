@@ -9,53 +9,56 @@ namespace Dcp.Tests.Cluster;
 public sealed class CibUpdaterTests
 {
     private static readonly ClusterModel s_model = LabPlan.Model(new LabInfo(2, 1000, Vips: 2));
-    private readonly XElement _present = Configuration(s_model);
+    private readonly XElement _currentConfig = BuildConfiguration(s_model);
 
     [Fact]
     public void The_order_of_attributes_does_not_matter()
     {
-        foreach (var element in _present.Descendants().ToList())
+        foreach (var element in _currentConfig.Descendants().ToList())
             element.ReplaceAttributes(element.Attributes().Reverse().ToList());
 
-        Assert.Empty(CibUpdater.Reconcile(_present, Configuration(s_model)));
+        Assert.Empty(CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model)));
     }
 
     [Fact]
-    public void An_address_more_is_added_with_its_constraints_and_one_less_is_removed_with_them()
+    public void A_VIP_is_added_and_removed_together_with_its_constraints()
     {
-        var added = CibUpdater.Reconcile(_present, Configuration(LabPlan.Model(new LabInfo(2, 1000, Vips: 3))));
+        var added = CibUpdater.Reconcile(
+            _currentConfig,
+            BuildConfiguration(LabPlan.Model(new LabInfo(2, 1000, Vips: 3)))
+        );
         Assert.Contains("added vip3", added);
         Assert.Contains("added vip3-with-pooler", added);
         Assert.All(added, line => Assert.Contains("vip3", line, StringComparison.Ordinal));
 
-        var removed = CibUpdater.Reconcile(_present, Configuration(s_model));
+        var removed = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model));
         Assert.Equal(
             added.Select(line => line.Replace("added", "removed", StringComparison.Ordinal)).Order(),
             removed.Order()
         );
-        Assert.Empty(CibUpdater.Reconcile(_present, Configuration(s_model)));
+        Assert.Empty(CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model)));
     }
 
     [Fact]
     public void Resources_that_an_administrator_added_stay()
     {
-        _present
+        _currentConfig
             .Element("resources")!
             .Add(XElement.Parse("<primitive id='mail' class='ocf' provider='heartbeat' type='MailTo'/>"));
-        _present
+        _currentConfig
             .Element("resources")!
             .Add(XElement.Parse("<primitive id='fence-rack' class='stonith' type='fence_pdu'/>"));
-        _present
+        _currentConfig
             .Element("constraints")!
             .Add(XElement.Parse("<rsc_location id='cli-prefer-vip1' rsc='vip1' node='ha2' score='INFINITY'/>"));
-        _present.Element("crm_config")!.Add(XElement.Parse("<cluster_property_set id='cib-bootstrap-options'/>"));
+        _currentConfig.Element("crm_config")!.Add(XElement.Parse("<cluster_property_set id='cib-bootstrap-options'/>"));
 
-        var changed = CibUpdater.Reconcile(_present, Configuration(s_model with { DrainSeconds = 30 }));
+        var changed = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { DrainSeconds = 30 }));
 
         Assert.Equal(["changed vip1", "changed vip2"], changed);
         Assert.Equal(
             4,
-            _present
+            _currentConfig
                 .Descendants()
                 .Attributes("id")
                 .Count(id => id.Value is "mail" or "fence-rack" or "cli-prefer-vip1" or "cib-bootstrap-options")
@@ -66,57 +69,58 @@ public sealed class CibUpdaterTests
     [Fact]
     public void Options_that_an_operator_changed_stay()
     {
-        var options = _present.Descendants("cluster_property_set").Single();
+        var options = _currentConfig.Descendants("cluster_property_set").Single();
         options.Add(XElement.Parse("<nvpair id='m' name='maintenance-mode' value='true'/>"));
         Option("cluster-recheck-interval").SetAttributeValue("value", "5min");
         Option("stonith-timeout").SetAttributeValue("value", "60s");
-        Address()
+        FindVip()
             .Add(
                 XElement.Parse(
                     "<meta_attributes id='vip1-meta_attributes'><nvpair id='r' name='target-role' value='Stopped'/></meta_attributes>"
                 )
             );
 
-        Assert.Equal(["changed dcp-options"], CibUpdater.Reconcile(_present, Configuration(s_model)));
+        Assert.Equal(["changed dcp-options"], CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model)));
         Assert.Equal("true", Value("maintenance-mode"));
         Assert.Equal("5min", Value("cluster-recheck-interval"));
         Assert.Equal("20s", Value("stonith-timeout"));
 
         Assert.Contains(
             "changed vip1",
-            CibUpdater.Reconcile(_present, Configuration(s_model with { DrainSeconds = 30 }))
+            CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { DrainSeconds = 30 }))
         );
-        Assert.Equal("Stopped", (string?)Address().Element("meta_attributes")!.Element("nvpair")!.Attribute("value"));
-        Assert.Empty(CibUpdater.Reconcile(_present, Configuration(s_model with { DrainSeconds = 30 })));
+        Assert.Equal("Stopped", (string?)FindVip().Element("meta_attributes")!.Element("nvpair")!.Attribute("value"));
+        Assert.Empty(CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { DrainSeconds = 30 })));
 
         XElement Option(string name) =>
-            _present.Descendants("nvpair").Single(pair => (string?)pair.Attribute("name") == name);
+            _currentConfig.Descendants("nvpair").Single(pair => (string?)pair.Attribute("name") == name);
 
         string? Value(string name) => (string?)Option(name).Attribute("value");
 
-        XElement Address() =>
-            _present.Descendants("primitive").Single(found => (string?)found.Attribute("id") == "vip1");
+        XElement FindVip() =>
+            _currentConfig.Descendants("primitive").Single(found => (string?)found.Attribute("id") == "vip1");
     }
 
     [Fact]
     public void The_watchdog_s_timeout_is_removed_with_the_watchdog()
     {
-        CibUpdater.Reconcile(_present, Configuration(s_model with { WatchdogSeconds = 5 }));
-        Assert.Equal(5, Cib.ReadWatchdogSeconds(_present));
+        CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { WatchdogSeconds = 5 }));
+        Assert.Equal(5, Cib.ReadWatchdogSeconds(_currentConfig));
 
-        CibUpdater.Reconcile(_present, Configuration(s_model));
-        Assert.Null(Cib.ReadWatchdogSeconds(_present));
+        CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model));
+        Assert.Null(Cib.ReadWatchdogSeconds(_currentConfig));
     }
 
     [Fact]
     public void The_last_fence_device_goes_with_its_constraint()
     {
-        var changed = CibUpdater.Reconcile(_present, Configuration(s_model with { Fencing = [] }));
+        var changed = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { FenceDevices = [] }));
 
         Assert.Contains("removed fence-ha1", changed);
         Assert.Contains("removed fence-ha2-elsewhere", changed);
         Assert.Contains("changed dcp-options", changed);
     }
 
-    private static XElement Configuration(ClusterModel model) => new(Cib.Document(model).Element("configuration")!);
+    private static XElement BuildConfiguration(ClusterModel model) =>
+        new(Cib.CreateDocument(model).Element("configuration")!);
 }

@@ -19,7 +19,7 @@ public sealed class ClusterBundleTests : IDisposable
             new ClusterNode("ha2", 2, [IPAddress.Parse("10.0.0.2")]),
         ],
         Vips = [new Vip(IPAddress.Parse("10.0.0.250"), 24)],
-        Fencing = [new FenceDevice("ha1", "fence_x", [new("ip", "10.0.1.1")])],
+        FenceDevices = [new FenceDevice("ha1", "fence_x", [new("ip", "10.0.1.1")])],
         Timing = CorosyncTiming.For(2, 1000),
         DrainSeconds = 10,
     };
@@ -109,7 +109,7 @@ public sealed class ClusterBundleTests : IDisposable
     }
 
     [Fact]
-    public async Task A_host_that_dcp_has_not_made_a_member_has_nothing_to_leave()
+    public async Task Leave_is_rejected_on_a_host_that_dcp_did_not_join()
     {
         var root = Directory.CreateTempSubdirectory("dcp-leave-").FullName;
         try
@@ -170,7 +170,7 @@ public sealed class ClusterBundleTests : IDisposable
         ClusterFiles files = new();
         files.Write(_file, "same"u8.ToArray(), UnixFileMode.UserRead);
 
-        Assert.Empty(files.Changed);
+        Assert.Empty(files.ChangedPaths);
     }
 
     [Theory]

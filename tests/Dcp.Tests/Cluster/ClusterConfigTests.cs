@@ -6,7 +6,7 @@ namespace Dcp.Tests.Cluster;
 
 public sealed class ClusterConfigTests
 {
-    private const string Valid = """
+    private const string ValidSection = """
         name = shop
         node ha1 = 10.0.0.1
         node ha2 = 10.0.0.2
@@ -20,24 +20,27 @@ public sealed class ClusterConfigTests
 
     private static readonly string WithoutFencing = string.Join(
         '\n',
-        Valid.Split('\n').Where(line => !line.StartsWith("fence", StringComparison.Ordinal))
+        ValidSection.Split('\n').Where(line => !line.StartsWith("fence", StringComparison.Ordinal))
     );
 
     [Fact]
     public void A_valid_section_is_read()
     {
-        var config = Read(Valid).Config!;
+        var config = Read(ValidSection).Config!;
 
-        Assert.Equal(("shop", 2000, 5), (config.Name, config.Timing.Token, config.DrainSeconds));
+        Assert.Equal(("shop", 2000, 5), (config.Name, config.Timing.TokenTimeoutMs, config.DrainSeconds));
         Assert.Equal(["ha1", "ha2"], config.Nodes.Select(node => node.Name));
         Assert.Equal([null, "eth0"], config.Vips.Select(vip => vip.Interface));
-        Assert.Equal(("fence_ipmilan", "a b"), (config.Fencing[0].Agent, config.Fencing[0].Parameters[2].Value));
+        Assert.Equal(
+            ("fence_ipmilan", "a b"),
+            (config.FenceDevices[0].Agent, config.FenceDevices[0].Parameters[2].Value)
+        );
     }
 
     [Fact]
-    public void A_host_that_is_removed_leaves_its_number_behind()
+    public void The_node_ID_of_a_removed_host_stays_reserved()
     {
-        var config = Read(Valid.Replace("node ha2", "node old = none\nnode ha2")).Config!;
+        var config = Read(ValidSection.Replace("node ha2", "node old = none\nnode ha2")).Config!;
 
         Assert.Equal([1, 3], config.Nodes.Select(node => node.Id));
     }
@@ -47,37 +50,37 @@ public sealed class ClusterConfigTests
     [InlineData("hosts = metal", 1000, 60)]
     [InlineData("hosts = cloud", 10_000, 300)]
     [InlineData("hosts = cloud\ntoken = 4s", 4000, 300)]
-    public void Times_follow_from_what_the_hosts_are(string line, int token, int fencing)
+    public void Timeouts_depend_on_the_kind_of_hosts(string line, int tokenTimeoutMs, int fencingSeconds)
     {
-        var config = Read(Valid.Replace("token = 2s", line)).Config!;
+        var config = Read(ValidSection.Replace("token = 2s", line)).Config!;
 
-        Assert.Equal((token, fencing), (config.Timing.Token, config.FencingSeconds));
+        Assert.Equal((tokenTimeoutMs, fencingSeconds), (config.Timing.TokenTimeoutMs, config.FencingTimeoutSeconds));
     }
 
     [Fact]
     public void Two_rings_have_two_addresses() =>
         Assert.All(
             Read(
-                Valid.Replace("10.0.0.1\n", "10.0.0.1 10.9.0.1\n").Replace("10.0.0.2\n", "10.0.0.2, 10.9.0.2\n")
+                ValidSection.Replace("10.0.0.1\n", "10.0.0.1 10.9.0.1\n").Replace("10.0.0.2\n", "10.0.0.2, 10.9.0.2\n")
             ).Config!.Nodes,
             node => Assert.Equal(2, node.Addresses.Count)
         );
 
-    /// <summary>Names stand in other programs' files and commands.</summary>
+    /// <summary>These names are written into other programs' files and commands.</summary>
     [Theory]
     [InlineData("node ha1 =", "\"node a}<b>&x\" =", "the name must be a host name")]
     [InlineData("/24 eth0", "/24 eth0;x", "is not a valid interface name")]
     public void Invalid_names_are_rejected(string right, string wrong, string problem) =>
-        Assert.Contains(problem, Problems(Valid.Replace(right, wrong)), StringComparison.Ordinal);
+        Assert.Contains(problem, GetProblems(ValidSection.Replace(right, wrong)), StringComparison.Ordinal);
 
     [Fact]
     public void Fencing_is_required_unless_disabled_explicitly()
     {
-        Assert.Contains("node ha1 has no fence device", Problems(WithoutFencing), StringComparison.Ordinal);
-        Assert.Empty(Read(WithoutFencing + "\nfence = none").Config!.Fencing);
+        Assert.Contains("node ha1 has no fence device", GetProblems(WithoutFencing), StringComparison.Ordinal);
+        Assert.Empty(Read(WithoutFencing + "\nfence = none").Config!.FenceDevices);
         Assert.Contains(
             "fence = none cannot be combined with other fence lines",
-            Problems(Valid + "\nfence = none"),
+            GetProblems(ValidSection + "\nfence = none"),
             StringComparison.Ordinal
         );
     }
@@ -85,16 +88,16 @@ public sealed class ClusterConfigTests
     [Theory]
     [InlineData("", 12)] // above the 9 s that Corosync waits for the quorum device's word
     [InlineData("token = 10s", 40)]
-    public void Hosts_of_a_pair_reset_themselves_where_a_quorum_device_decides(string line, int seconds)
+    public void Watchdog_fencing_of_two_hosts_requires_a_quorum_device(string line, int seconds)
     {
         var section = WithoutFencing + $"\nfence = watchdog\n{line}";
-        Assert.Contains("requires a quorum device", Problems(section), StringComparison.Ordinal);
+        Assert.Contains("requires a quorum device", GetProblems(section), StringComparison.Ordinal);
 
         var config = Read(section + "\nqnetd = 10.0.0.9 tls").Config!;
 
         Assert.Equal(("10.0.0.9", true), (config.QuorumDevice!.Host, config.QuorumDevice.HasTls));
         Assert.Equal(seconds, config.WatchdogSeconds);
-        Assert.Equal(seconds, Cib.ReadWatchdogSeconds(Cib.Document(config.ToModel("/etc/dcp/dcp.ini"))));
+        Assert.Equal(seconds, Cib.ReadWatchdogSeconds(Cib.CreateDocument(config.ToModel("/etc/dcp/dcp.ini"))));
     }
 
     [Theory]
@@ -107,18 +110,18 @@ public sealed class ClusterConfigTests
         "cannot be combined with fence devices; the devices are sufficient"
     )]
     public void A_quorum_device_must_be_external_and_needs_an_even_number_of_hosts(string lines, string message) =>
-        Assert.Contains(message, Problems($"{Valid}\n{lines}"), StringComparison.Ordinal);
+        Assert.Contains(message, GetProblems($"{ValidSection}\n{lines}"), StringComparison.Ordinal);
 
     [Fact]
     public void Addresses_are_required_unless_disabled_explicitly()
     {
-        var without = string.Join(
+        var withoutVips = string.Join(
             '\n',
-            Valid.Split('\n').Where(line => !line.StartsWith("vip", StringComparison.Ordinal))
+            ValidSection.Split('\n').Where(line => !line.StartsWith("vip", StringComparison.Ordinal))
         );
 
-        Assert.Contains("[cluster] has no vip", Problems(without), StringComparison.Ordinal);
-        Assert.Empty(Read(without + "\nvip = none").Config!.Vips);
+        Assert.Contains("[cluster] has no vip", GetProblems(withoutVips), StringComparison.Ordinal);
+        Assert.Empty(Read(withoutVips + "\nvip = none").Config!.Vips);
     }
 
     [Theory]
@@ -145,12 +148,12 @@ public sealed class ClusterConfigTests
     public void Errors_in_the_cluster_section_are_reported(string text, string replacement, string message) =>
         Assert.Contains(
             message,
-            Problems(Valid.Replace(text, replacement, StringComparison.Ordinal)),
+            GetProblems(ValidSection.Replace(text, replacement, StringComparison.Ordinal)),
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void Names_of_two_words_are_the_clusters_alone()
+    public void Unquoted_names_with_spaces_are_rejected_outside_the_cluster_section()
     {
         var (config, problems) = ConfigLoader.LoadText("[databases]\nmy db = host=127.0.0.1\n", "a.ini");
 
@@ -162,7 +165,7 @@ public sealed class ClusterConfigTests
         );
     }
 
-    private static (ClusterConfig? Config, IReadOnlyList<ConfigProblem> Problems) Read(string section)
+    private static (ClusterConfig? Config, IReadOnlyList<ConfigProblem> GetProblems) Read(string section)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"[databases]\na = host=127.0.0.1\n[cluster]\n{section}\n[pgbouncer]\nauth_type = any\n",
@@ -172,7 +175,7 @@ public sealed class ClusterConfigTests
         return ClusterConfigReader.Read(config);
     }
 
-    private static string Problems(string section)
+    private static string GetProblems(string section)
     {
         var (config, problems) = Read(section);
         Assert.Null(config);

@@ -88,8 +88,8 @@ public sealed class ClusterDiagnosisTests
         var healthy = ClusterView.Parse(HealthyXml);
         var view = healthy with
         {
-            Quorum = hasQuorum,
-            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { Online = false, Unclean = true }],
+            HasQuorum = hasQuorum,
+            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { IsOnline = false, IsUnclean = true }],
             FencingResults = new Dictionary<string, string> { ["ha2"] = hasFailed ? "failed" : "success" },
         };
 
@@ -116,7 +116,7 @@ public sealed class ClusterDiagnosisTests
         var healthy = ClusterView.Parse(HealthyXml);
         var view = healthy with
         {
-            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { Online = isOnline, Port = port }],
+            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { IsOnline = isOnline, PortAttribute = port }],
             Resources = [.. healthy.Resources.Where(resource => isOnline || resource.Node != "ha2")],
         };
 
@@ -127,7 +127,7 @@ public sealed class ClusterDiagnosisTests
     }
 
     [Fact]
-    public void A_healthy_cluster_has_no_findings() => Assert.Empty(Find(HealthyXml));
+    public void A_healthy_cluster_has_no_findings() => Assert.Empty(Diagnose(HealthyXml));
 
     [Theory]
     [InlineData("'ha2' online='true'", "'ha2' online='false'", "ha2 is offline", "systemctl start")]
@@ -186,14 +186,14 @@ public sealed class ClusterDiagnosisTests
         string command
     )
     {
-        var finding = Assert.Single(Find(ReplaceInXml(text, replacement)));
+        var finding = Assert.Single(Diagnose(ReplaceInXml(text, replacement)));
 
         Assert.Contains(expectedText, finding.Text, StringComparison.Ordinal);
         Assert.Contains(command, finding.Command, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_reason_is_the_agents_own()
+    public void A_failed_start_is_reported_with_the_agent_s_exit_reason()
     {
         var broken = ReplaceInXml(
             "<resource id='pooler' resource_agent='ocf:dcp:pooler' active='true' failed='false'><node name='ha2'/>",
@@ -205,7 +205,7 @@ public sealed class ClusterDiagnosisTests
         Assert.Equal(
             "dcp is not running on ha2 (start on ha2: dcp.ini:7: unknown)",
             Assert
-                .Single(Find(broken.Replace("<failures/>", Failure.Replace('\'', '"'), StringComparison.Ordinal)))
+                .Single(Diagnose(broken.Replace("<failures/>", Failure.Replace('\'', '"'), StringComparison.Ordinal)))
                 .Text
         );
     }
@@ -217,13 +217,13 @@ public sealed class ClusterDiagnosisTests
         int votes,
         int expected,
         int needed,
-        bool waits,
+        bool waitsForAll,
         string expectedText,
         string command
     )
     {
         var view = ClusterView.Parse(ReplaceInXml("with_quorum='true'", "with_quorum='false'"));
-        var finding = ClusterDiagnosis.Analyze(view, new QuorumView(votes, expected, needed, waits))[0];
+        var finding = ClusterDiagnosis.Analyze(view, new QuorumView(votes, expected, needed, waitsForAll))[0];
 
         Assert.Contains(expectedText, finding.Text, StringComparison.Ordinal);
         Assert.Contains(command, finding.Command, StringComparison.Ordinal);
@@ -233,9 +233,9 @@ public sealed class ClusterDiagnosisTests
     [InlineData("Quorate:          No", "1 Activity blocked", "2Node WaitForAll", true)]
     [InlineData("Quorate:          No", "2 Activity blocked", "", false)]
     [InlineData("Quorate:          Yes", "1", "2Node Quorate WaitForAll", false)]
-    public void Corosync_reports_what_it_waits_for(string quorate, string quorum, string flags, bool waits) =>
+    public void Corosync_reports_what_it_waits_for(string quorate, string quorum, string flags, bool waitsForAll) =>
         Assert.Equal(
-            waits,
+            waitsForAll,
             QuorumView
                 .Parse(
                     $"{quorate}\nExpected votes:   2\nTotal votes:      1\nQuorum:           {quorum}\nFlags:            {flags}\n"
@@ -247,7 +247,7 @@ public sealed class ClusterDiagnosisTests
     [InlineData("         0          1            Qdevice", true, null)]
     [InlineData("         0          0            Qdevice (votes 1)", true, "the quorum device is not responding")]
     [InlineData("         0          0            Qdevice (votes 0)", false, null)]
-    public void A_quorum_device_is_missed(string line, bool isPresent, string? expectedText)
+    public void An_unresponsive_quorum_device_is_reported(string line, bool isPresent, string? expectedText)
     {
         var quorum = QuorumView.Parse(
             $"Quorate:          Yes\nExpected votes:   3\nTotal votes:      2\nQuorum:           2\n         1          1   A,NV,NMW ha1\n{line}\n"
@@ -261,7 +261,7 @@ public sealed class ClusterDiagnosisTests
     }
 
     [Fact]
-    public void Hosts_that_reset_themselves_need_no_device()
+    public void Hosts_with_a_watchdog_need_no_fence_device()
     {
         var view = ClusterView.Parse(
             HealthyXml.Replace("fence-", "other-", StringComparison.Ordinal).Replace("stonith:", "")
@@ -271,7 +271,9 @@ public sealed class ClusterDiagnosisTests
         Assert.Empty(ClusterDiagnosis.Analyze(view, null, hasWatchdog: true));
     }
 
-    /// <summary>Written with single quotes, to be read easily. The first host that fits is changed.</summary>
+    /// <summary>
+    /// Replaces the first match in the healthy XML. The arguments use single quotes, for readability.
+    /// </summary>
     private static string ReplaceInXml(string text, string replacement)
     {
         var (old, changed) = (text.Replace('\'', '"'), replacement.Replace('\'', '"'));
@@ -280,6 +282,6 @@ public sealed class ClusterDiagnosisTests
         return HealthyXml[..position] + changed + HealthyXml[(position + old.Length)..];
     }
 
-    private static IReadOnlyList<ClusterFinding> Find(string xml) =>
+    private static IReadOnlyList<ClusterFinding> Diagnose(string xml) =>
         ClusterDiagnosis.Analyze(ClusterView.Parse(xml), null);
 }

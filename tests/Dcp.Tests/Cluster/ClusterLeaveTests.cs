@@ -31,22 +31,22 @@ public sealed class ClusterLeaveTests : IDisposable
     [InlineData("shop", "[databases]\n", "<primitive class=\"ocf\" provider=\"dcp\" type=\"pooler\"/>", true)]
     [InlineData(null, null, "", true)]
     public void Leave_only_works_on_a_cluster_that_dcp_created(
-        string? present,
-        string? own,
+        string? clusterName,
+        string? poolerConfig,
         string resources,
         bool isOurs
     )
     {
         var conf = Path.Combine(_directory, "corosync.conf");
-        var pooler = Path.Combine(_directory, "dcp.ini");
+        var poolerFile = Path.Combine(_directory, "dcp.ini");
         var cib = Path.Combine(_directory, "cib.xml");
         File.WriteAllText(cib, $"<cib>{resources}</cib>");
-        if (present is not null)
-            File.WriteAllText(conf, $"totem {{\n    cluster_name: {present}\n}}\n");
-        if (own is not null)
-            File.WriteAllText(pooler, own);
+        if (clusterName is not null)
+            File.WriteAllText(conf, $"totem {{\n    cluster_name: {clusterName}\n}}\n");
+        if (poolerConfig is not null)
+            File.WriteAllText(poolerFile, poolerConfig);
 
-        var rejection = Record.Exception(() => ClusterOwnership.RequireDcpCluster(conf, pooler, cib));
+        var rejection = Record.Exception(() => ClusterOwnership.RequireDcpCluster(conf, poolerFile, cib));
 
         if (isOurs)
             Assert.Null(rejection);

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Cluster;
 
 public sealed class ClusterViewTests
 {
-    private const string Sample = """
+    private const string SampleXml = """
         <pacemaker-result api-version="2.25" request="crm_mon">
           <summary>
             <current_dc present="true" name="ha2" id="2" with_quorum="true"/>
@@ -39,15 +39,17 @@ public sealed class ClusterViewTests
     public void Fencing_is_seen_by_its_old_name_and_by_that_of_Pacemaker_3_0_2(string option, bool isFencing) =>
         Assert.Equal(
             isFencing,
-            ClusterView.Parse(Sample.Replace("stonith-enabled=\"true\"", option, StringComparison.Ordinal)).Fencing
+            ClusterView
+                .Parse(SampleXml.Replace("stonith-enabled=\"true\"", option, StringComparison.Ordinal))
+                .IsFencingEnabled
         );
 
     [Fact]
     public void A_view_has_nodes_resources_and_attributes()
     {
-        var view = ClusterView.Parse(Sample);
+        var view = ClusterView.Parse(SampleXml);
 
-        Assert.True(view is { Quorum: true, Coordinator: "ha2", Fencing: true, Maintenance: false });
+        Assert.True(view is { HasQuorum: true, Coordinator: "ha2", IsFencingEnabled: true, IsInMaintenance: false });
         Assert.Equal([new NodeView("ha1", false, true, null), new NodeView("ha2", true, false, "1")], view.Nodes);
         Assert.Equal("ha2", view.FindHost("pooler"));
         Assert.Equal("ha2", view.FindHost("vip1"));
@@ -63,9 +65,14 @@ public sealed class ClusterViewTests
     [InlineData("ha2", "maintenance-mode=\"false\"", "maintenance-mode=\"true\"", "the cluster is in maintenance mode")]
     [InlineData("ha2", "id=\"2\" online", "id=\"2\" standby=\"true\" online", "ha2 is in standby")]
     [InlineData("ha2", "id=\"pooler\"", "id=\"other\"", "dcp is not running on ha2")]
-    public void An_address_is_sent_only_where_it_can_be(string to, string before, string after, string? reason)
+    public void A_VIP_move_is_blocked_if_the_target_cannot_hold_it(
+        string to,
+        string before,
+        string after,
+        string? reason
+    )
     {
-        var sample = before.Length == 0 ? Sample : Sample.Replace(before, after, StringComparison.Ordinal);
+        var sample = before.Length == 0 ? SampleXml : SampleXml.Replace(before, after, StringComparison.Ordinal);
         var actualReason = ClusterControl.GetMoveBlocker(to, ClusterView.Parse(sample));
 
         if (reason is null)
@@ -78,31 +85,35 @@ public sealed class ClusterViewTests
     [InlineData("1", "5432", "ha3")]
     [InlineData("0", "5432", "ha2")]
     [InlineData("1", "0", "ha2")]
-    public void An_address_moves_to_a_sound_host_with_the_fewest_addresses(string database, string port, string best)
+    public void An_address_moves_to_a_sound_host_with_the_fewest_addresses(
+        string databaseAttribute,
+        string port,
+        string best
+    )
     {
         ClusterView view = new()
         {
-            Quorum = true,
+            HasQuorum = true,
             Nodes =
             [
                 new("ha1", true, false, "1"),
                 new("ha2", true, false, "1"),
-                new("ha3", true, false, database) { Port = port },
+                new("ha3", true, false, databaseAttribute) { PortAttribute = port },
             ],
             Resources =
             [
-                Runs("pooler", "ha1"),
-                Runs("pooler", "ha2"),
-                Runs("pooler", "ha3"),
-                Runs("vip1", "ha1"),
-                Runs("vip2", "ha1"),
-                Runs("vip3", "ha2"),
+                RunningOn("pooler", "ha1"),
+                RunningOn("pooler", "ha2"),
+                RunningOn("pooler", "ha3"),
+                RunningOn("vip1", "ha1"),
+                RunningOn("vip2", "ha1"),
+                RunningOn("vip3", "ha2"),
             ],
         };
 
         Assert.Equal(best, ClusterControl.FindBestHost("ha1", view));
 
-        static ResourceView Runs(string name, string node) =>
+        static ResourceView RunningOn(string name, string node) =>
             new(name, node, true, false, null) { IsVip = name != "pooler" };
     }
 
@@ -112,7 +123,7 @@ public sealed class ClusterViewTests
         PacemakerManager manager = new([
             .. Enumerable.Range(1, 5).Select(i => System.Net.IPAddress.Parse($"10.77.0.{i}")),
         ]);
-        var holdings = manager.From(ClusterView.Parse(Sample));
+        var status = manager.From(ClusterView.Parse(SampleXml));
 
         Assert.Equal(
             [
@@ -122,10 +133,10 @@ public sealed class ClusterViewTests
                 new ManagedAddress("vip4", "10.77.0.4", "ha2", ""),
                 new ManagedAddress("vip5", "10.77.0.5", null, "not configured in Pacemaker"),
             ],
-            holdings.Addresses
+            status.Addresses
         );
-        Assert.Equal([new ManagedNode("ha1", "unclean", null), new ManagedNode("ha2", "online", true)], holdings.Nodes);
-        Assert.True(holdings is { Coordinator: "ha2", HasQuorum: true, Fencing: true, Maintenance: false });
+        Assert.Equal([new ManagedNode("ha1", "unclean", null), new ManagedNode("ha2", "online", true)], status.Nodes);
+        Assert.True(status is { Coordinator: "ha2", HasQuorum: true, IsFencingEnabled: true, IsInMaintenance: false });
     }
 
     [Theory]

@@ -58,7 +58,7 @@ public sealed class CorosyncConfTests
     }
 
     [Fact]
-    public void A_token_that_a_busy_host_would_miss_is_rejected() =>
+    public void A_token_timeout_that_is_too_short_is_rejected() =>
         Assert.Throws<ClusterInputException>(() => CorosyncTiming.For(2, 100));
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class CorosyncLinkTests
     {
         internal List<string> Failures { get; } = [];
 
-        public void OnConnected(int node) { }
+        public void OnConnected(int nodeId) { }
 
         public void Receive(GroupEvent groupEvent) { }
 

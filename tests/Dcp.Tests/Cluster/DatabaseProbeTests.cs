@@ -19,45 +19,45 @@ public sealed class DatabaseProbeTests : IDisposable
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("localhost")]
-    public async Task A_slow_database_is_not_a_lost_one(string host)
+    public async Task A_slow_database_counts_as_reachable(string host)
     {
-        var (reaches, database) = await StartProbeAsync(host);
+        var (probeTask, database) = await StartProbeAsync(host);
         using var _ = database;
         await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         await database.SendAsync("N"u8.ToArray(), Cancellation);
 
-        Assert.True(await reaches);
-        // A reset instead of an end would cost the database a line in its log, every second.
+        Assert.True(await probeTask);
+        // The probe must close cleanly: a reset would make the database log a line every second.
         Assert.Equal(0, await database.ReceiveAsync(new byte[1], Cancellation));
     }
 
     [Fact]
-    public async Task A_silent_database_is_lost()
+    public async Task A_silent_database_counts_as_unreachable()
     {
-        var (reaches, database) = await StartProbeAsync("127.0.0.1");
+        var (probeTask, database) = await StartProbeAsync("127.0.0.1");
         using var _ = database;
 
         (await _clock.AdvanceAsync(TimeSpan.FromSeconds(2)))();
 
-        Assert.False(await reaches);
+        Assert.False(await probeTask);
     }
 
     [Fact]
     public async Task A_response_counts_even_if_the_host_was_too_busy_to_read_it()
     {
-        var (reaches, database) = await StartProbeAsync(_folder);
+        var (probeTask, database) = await StartProbeAsync(_folder);
         using var _ = database;
         var expire = await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         await database.SendAsync("N"u8.ToArray(), Cancellation);
         expire();
 
-        Assert.True(await reaches);
+        Assert.True(await probeTask);
     }
 
     /// <summary>Starts the check, and returns when the database has its request.</summary>
-    private async Task<(Task<bool> Reaches, Socket Database)> StartProbeAsync(string host)
+    private async Task<(Task<bool> ProbeTask, Socket Database)> StartProbeAsync(string host)
     {
         EndPoint address =
             host == _folder
@@ -71,10 +71,10 @@ public sealed class DatabaseProbeTests : IDisposable
             $"[databases]\nd = host={host} port={port} user=u\n[pgbouncer]\nauth_type = any"
         );
 
-        var reaches = PoolerEndPoint.ReachesDatabaseAsync(config, _clock);
+        var probeTask = PoolerEndPoint.ReachesDatabaseAsync(config, _clock);
         var database = await listener.AcceptAsync(Cancellation);
         Assert.Equal(8, await database.ReceiveAsync(new byte[8], Cancellation));
-        return (reaches, database);
+        return (probeTask, database);
     }
 
     /// <summary>Timers that any thread may start, and that only the test fires.</summary>

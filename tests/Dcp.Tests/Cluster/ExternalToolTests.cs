@@ -8,7 +8,7 @@ namespace Dcp.Tests.Cluster;
 public sealed class ExternalToolTests
 {
     [Fact]
-    public async Task A_timeout_is_not_a_negative_result()
+    public async Task A_timeout_throws_instead_of_returning_false()
     {
         Assert.True(await ExternalTool.SucceedsAsync(["true"]));
         Assert.False(await ExternalTool.SucceedsAsync(["false"]));
@@ -18,7 +18,7 @@ public sealed class ExternalToolTests
     }
 
     [Fact]
-    public async Task A_step_that_must_not_be_missing_is_repeated()
+    public async Task A_failed_step_is_retried()
     {
         var attempts = 0;
         await Polling.RetryAsync(() => ++attempts < 2 ? throw new ClusterException("busy") : Task.CompletedTask);

@@ -14,17 +14,17 @@ public sealed class FenceMonitorTests
     {
         await using MemoryTransport network = new();
         Queue<GroupMessage> sent = [];
-        BudgetLedger book = new(nodes: 2, sent.Enqueue);
-        book.OnConnected(1);
-        book.SetQuorate(true);
-        book.OnMembershipChanged([new GroupMember(1, 100)]);
+        BudgetLedger ledger = new(nodeCount: 2, sent.Enqueue);
+        ledger.OnConnected(1);
+        ledger.SetQuorate(true);
+        ledger.OnMembershipChanged([new GroupMember(1, 100)]);
         while (sent.TryDequeue(out var message))
-            book.Receive(1, message);
-        Assert.Equal([2], book.InDoubt);
+            ledger.Receive(1, message);
+        Assert.Equal([2], ledger.NodesInDoubt);
         var queryCount = 0;
-        FenceMonitor watch = new(
-            book,
-            new SameThread(),
+        FenceMonitor monitor = new(
+            ledger,
+            new InlineGroupLink(),
             new NodeTable(["ha1", "ha2"]),
             _ =>
                 queryCount++ == 0
@@ -34,15 +34,15 @@ public sealed class FenceMonitorTests
             new PoolerLog(new LogLines(), () => new LogSwitches(true, true, true))
         );
 
-        watch.OnTick();
+        monitor.OnTick();
         network.Advance(TimeSpan.FromSeconds(2));
-        watch.OnTick();
+        monitor.OnTick();
 
         Assert.Equal(2, queryCount);
-        Assert.Equal(2, Assert.IsType<NodeOff>(Assert.Single(sent)).Node);
+        Assert.Equal(2, Assert.IsType<NodeOff>(Assert.Single(sent)).NodeId);
     }
 
-    private sealed class SameThread : IGroupLink
+    private sealed class InlineGroupLink : IGroupLink
     {
         public void Post(Action action) => action();
 

@@ -12,10 +12,10 @@ public sealed class HangDetectorTests
     [InlineData("SSS SSS SSS SSS SRS SSS SSS SSS SSS SSS SSS", false)] // waits for a processor
     [InlineData("SSS SSS SSS SSS SDS SSS SSS SSS SSS SSS SSS", false)] // waits for a disk
     [InlineData("ttt ttt ttt ttt ttt ttt ttt ttt ttt ttt ttt", false)] // in a debugger
-    public void Only_a_dcp_that_does_no_work_counts_as_hung(string polls, bool isLost)
+    public void Only_a_dcp_that_does_no_work_counts_as_hung(string stateSamples, bool isHung)
     {
-        HangDetector standstill = new();
+        HangDetector detector = new();
 
-        Assert.Equal(isLost, polls.Split(' ').Any(standstill.AddSample));
+        Assert.Equal(isHung, stateSamples.Split(' ').Any(detector.AddSample));
     }
 }

@@ -7,22 +7,26 @@ namespace Dcp.Tests.Cluster;
 [Collection<StartsProcesses>]
 public sealed class HostReporterTests : IDisposable
 {
-    private static readonly PoolerFile s_broken = new() { Path = "/nowhere/dcp.ini", Problem = "cannot be read" };
+    private static readonly PoolerFile s_unreadableFile = new()
+    {
+        Path = "/nowhere/dcp.ini",
+        Problem = "cannot be read",
+    };
 
-    private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-report").FullName;
-    private readonly string? _path = Environment.GetEnvironmentVariable("PATH");
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-report").FullName;
+    private readonly string? _originalPath = Environment.GetEnvironmentVariable("PATH");
     private readonly PoolerRecord _record;
 
     public HostReporterTests()
     {
-        _record = new PoolerRecord(_scratch, "pooler");
-        Environment.SetEnvironmentVariable("PATH", _scratch);
+        _record = new PoolerRecord(_directory, "pooler");
+        Environment.SetEnvironmentVariable("PATH", _directory);
     }
 
     public void Dispose()
     {
-        Environment.SetEnvironmentVariable("PATH", _path);
-        Directory.Delete(_scratch, recursive: true);
+        Environment.SetEnvironmentVariable("PATH", _originalPath);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -47,29 +51,30 @@ public sealed class HostReporterTests : IDisposable
         await ReportAsync();
         Assert.NotEmpty(ReadReports());
 
-        await new HostReporter(_record, new EarlierTime()).ReportAsync(s_broken, force: false);
+        await new HostReporter(_record, new SetBackClock()).ReportAsync(s_unreadableFile, force: false);
 
         Assert.NotEmpty(ReadReports());
     }
 
-    private Task ReportAsync() => new HostReporter(_record, TimeProvider.System).ReportAsync(s_broken, force: false);
+    private Task ReportAsync() =>
+        new HostReporter(_record, TimeProvider.System).ReportAsync(s_unreadableFile, force: false);
 
-    private void InstallUpdater(string end)
+    private void InstallUpdater(string exitCommand)
     {
-        var program = Path.Combine(_scratch, "attrd_updater");
-        File.WriteAllText(program, $"#!/bin/sh\necho \"$2 $4\" >>{_scratch}/told\n{end}\n");
-        File.SetUnixFileMode(program, AgentScripts.Mode);
+        var program = Path.Combine(_directory, "attrd_updater");
+        File.WriteAllText(program, $"#!/bin/sh\necho \"$2 $4\" >>{_directory}/told\n{exitCommand}\n");
+        File.SetUnixFileMode(program, AgentScripts.ExecutableMode);
     }
 
     private string[] ReadReports()
     {
-        var file = Path.Combine(_scratch, "told");
+        var file = Path.Combine(_directory, "told");
         var reports = File.Exists(file) ? File.ReadAllLines(file) : [];
         File.Delete(file);
         return reports;
     }
 
-    private sealed class EarlierTime : TimeProvider
+    private sealed class SetBackClock : TimeProvider
     {
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddHours(-1);
     }

@@ -14,10 +14,10 @@ public sealed class LabConfigTests
         LabInfo info = new(nodes, TokenMs: 1000, vips, ipv6, hasStandby);
         var (config, problems) = ConfigLoader.LoadText(LabPlan.PoolerConfig(info), "dcp.ini");
         Assert.True(config is not null, string.Join('\n', problems));
-        var (cluster, wrong) = ClusterConfigReader.Read(config);
+        var (cluster, clusterProblems) = ClusterConfigReader.Read(config);
 
-        Assert.Empty(wrong);
+        Assert.Empty(clusterProblems);
         Assert.Equal(LabPlan.GetVips(info), cluster!.Vips.Select(vip => vip.Address));
-        Assert.Equal(LabPlan.NodeNames(nodes), cluster.Fencing.Select(device => device.Node));
+        Assert.Equal(LabPlan.NodeNames(nodes), cluster.FenceDevices.Select(device => device.Node));
     }
 }

@@ -10,32 +10,32 @@ public sealed class LineRpcClientTests
     public async Task A_response_that_comes_too_late_is_not_taken_for_the_next()
     {
         TaskCompletionSource<string?>[] lines = [new(), new(), new()];
-        LineRpcClient dialogue = new(
+        LineRpcClient client = new(
             TextWriter.Null,
-            new Lines(lines),
+            new ScriptedReader(lines),
             TimeSpan.FromSeconds(30),
             new AutoAdvancingTime()
         );
 
-        var late = await Assert.ThrowsAsync<ClusterException>(() => dialogue.RequestAsync("one"));
+        var timeoutError = await Assert.ThrowsAsync<ClusterException>(() => client.RequestAsync("one"));
         lines[0].SetResult("1");
         lines[1].SetResult("2");
-        var response = await dialogue.RequestAsync("two");
+        var response = await client.RequestAsync("two");
         lines[2].SetResult(null);
-        var ended = await Assert.ThrowsAsync<ClusterException>(() => dialogue.RequestAsync("three"));
+        var exitError = await Assert.ThrowsAsync<ClusterException>(() => client.RequestAsync("three"));
 
         Assert.Equal("2", response);
         Assert.Equal(
             ["the drill's client process is not responding", "the drill's client process exited"],
-            [late.Message, ended.Message]
+            [timeoutError.Message, exitError.Message]
         );
     }
 
-    private sealed class Lines(TaskCompletionSource<string?>[] lines) : TextReader
+    private sealed class ScriptedReader(TaskCompletionSource<string?>[] lines) : TextReader
     {
-        private int _read;
+        private int _nextIndex;
 
         public override ValueTask<string?> ReadLineAsync(CancellationToken cancellationToken) =>
-            new(lines[_read++].Task);
+            new(lines[_nextIndex++].Task);
     }
 }

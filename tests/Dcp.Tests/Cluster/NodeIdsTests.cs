@@ -5,7 +5,7 @@ namespace Dcp.Tests.Cluster;
 public sealed class NodeIdsTests
 {
     /// <summary>As pcs writes it: another order, and more entries.</summary>
-    private const string Foreign = """
+    private const string PcsConfig = """
         totem {
             cluster_name: shop
         }
@@ -26,15 +26,15 @@ public sealed class NodeIdsTests
         """;
 
     [Fact]
-    public void Numbers_are_read_whoever_wrote_the_file() =>
-        Assert.Equal(new Dictionary<string, int> { ["ha1"] = 1, ["ha2"] = 2 }, NodeIds.Parse(Foreign).ToDictionary());
+    public void Node_IDs_are_read_from_a_file_written_by_pcs() =>
+        Assert.Equal(new Dictionary<string, int> { ["ha1"] = 1, ["ha2"] = 2 }, NodeIds.Parse(PcsConfig).ToDictionary());
 
     [Theory]
     [InlineData("nodeid: 2", "nodeid: 3", "the node ID of ha2 would change from 2 to 3")]
     [InlineData("name: ha2", "name: ha3", null)]
-    public void A_host_keeps_its_number(string text, string replacement, string? problem)
+    public void Changing_a_host_s_node_ID_is_rejected(string text, string replacement, string? problem)
     {
-        var found = NodeIds.ValidateChange(Foreign, Foreign.Replace(text, replacement, StringComparison.Ordinal));
+        var found = NodeIds.ValidateChange(PcsConfig, PcsConfig.Replace(text, replacement, StringComparison.Ordinal));
 
         if (problem is null)
             Assert.Null(found);

@@ -14,48 +14,48 @@ namespace Dcp.Tests.Cluster;
 [Collection<StartsProcesses>]
 public sealed class PoolerRecordTests : IDisposable
 {
-    private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-record").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-record").FullName;
     private readonly StringWriter _error = new();
 
-    public void Dispose() => Directory.Delete(_scratch, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public void A_record_can_be_written_read_and_forgotten()
     {
-        PoolerRecord record = new(_scratch, "pooler");
+        PoolerRecord record = new(_directory, "pooler");
         record.Write(42, "/run/dcp/.s.PGSQL.6432");
         record.IsUnresponsive = true;
         record.DatabaseState = "0";
 
         Assert.Equal(42, record.ProcessId);
-        Assert.Equal("/run/dcp/.s.PGSQL.6432", PoolerRecord.FindSocket(_scratch));
-        Assert.True(PoolerRecord.IsAnyUnresponsive(_scratch) && PoolerRecord.HasAnyLostDatabase(_scratch));
+        Assert.Equal("/run/dcp/.s.PGSQL.6432", PoolerRecord.FindSocket(_directory));
+        Assert.True(PoolerRecord.IsAnyUnresponsive(_directory) && PoolerRecord.HasAnyLostDatabase(_directory));
         record.IsUnresponsive = false;
-        Assert.False(PoolerRecord.IsAnyUnresponsive(_scratch));
+        Assert.False(PoolerRecord.IsAnyUnresponsive(_directory));
 
         record.Delete();
         Assert.Null(record.ProcessId);
-        Assert.Null(PoolerRecord.FindSocket(_scratch));
-        Assert.False(PoolerRecord.HasAnyLostDatabase(_scratch));
-        Assert.Empty(Directory.GetFiles(_scratch));
+        Assert.Null(PoolerRecord.FindSocket(_directory));
+        Assert.False(PoolerRecord.HasAnyLostDatabase(_directory));
+        Assert.Empty(Directory.GetFiles(_directory));
     }
 
     [Fact]
     public void Without_its_directory_nothing_is_known_and_nothing_fails()
     {
-        PoolerRecord record = new(Path.Combine(_scratch, "removed"), "pooler");
+        PoolerRecord record = new(Path.Combine(_directory, "removed"), "pooler");
 
         record.IsUnresponsive = false;
         record.Delete();
 
-        Assert.Equal((null, null, 0, false), (record.ProcessId, record.Socket, record.Port, record.IsUnresponsive));
+        Assert.Equal((null, null, 0, false), (record.ProcessId, record.SocketPath, record.Port, record.IsUnresponsive));
     }
 
     [Fact]
     public async Task Without_a_record_and_a_configuration_dcp_is_still_found_and_ended()
     {
-        var file = Path.Combine(_scratch, "dcp.ini");
-        using var dcp = StartAs("supervise", file);
+        var file = Path.Combine(_directory, "dcp.ini");
+        using var dcp = StartFakeDcp("supervise", file);
 
         Assert.Equal(OcfCode.GenericError, await RunAsync("pooler", "monitor", file));
         Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
@@ -66,30 +66,30 @@ public sealed class PoolerRecordTests : IDisposable
     [Fact]
     public async Task A_lost_record_is_written_again()
     {
-        var file = Path.Combine(_scratch, "dcp.ini");
+        var file = Path.Combine(_directory, "dcp.ini");
         await File.WriteAllTextAsync(
             file,
             $"""
             [databases]
-            a = host={_scratch}
+            a = host={_directory}
             [pgbouncer]
             listen_addr = *
             listen_port = 6432
-            unix_socket_dir = {_scratch}
+            unix_socket_dir = {_directory}
             auth_type = any
             """,
             TestContext.Current.CancellationToken
         );
-        using var dcp = StartAs("supervise", file);
+        using var dcp = StartFakeDcp("supervise", file);
         using Socket console = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        console.Bind(new UnixDomainSocketEndPoint($"{_scratch}/.s.PGSQL.6432"));
+        console.Bind(new UnixDomainSocketEndPoint($"{_directory}/.s.PGSQL.6432"));
         console.Listen();
-        var answered = RespondAsync(console);
+        var responseTask = RespondAsync(console);
 
         Assert.Equal(OcfCode.Success, await RunAsync("pooler", "monitor", file));
 
-        await answered;
-        PoolerRecord record = new(_scratch, "test");
+        await responseTask;
+        PoolerRecord record = new(_directory, "test");
         Assert.Equal((dcp.Id, 6432), (record.ProcessId, record.Port));
         ProcessSignal.Send(-dcp.Id, ProcessSignal.Kill);
     }
@@ -97,13 +97,13 @@ public sealed class PoolerRecordTests : IDisposable
     [Theory]
     [InlineData("this is no configuration")]
     [InlineData(null)]
-    public async Task A_configuration_gone_bad_keeps_neither_stop_nor_monitor_from_their_work(string? text)
+    public async Task Stop_and_monitor_work_with_an_invalid_or_missing_configuration(string? text)
     {
-        var file = Path.Combine(_scratch, "dcp.ini");
+        var file = Path.Combine(_directory, "dcp.ini");
         if (text is not null)
             await File.WriteAllTextAsync(file, text, TestContext.Current.CancellationToken);
-        using var dcp = StartAs("supervise", file);
-        new PoolerRecord(_scratch, "test").Write(dcp.Id, Path.Combine(_scratch, "no.socket"));
+        using var dcp = StartFakeDcp("supervise", file);
+        new PoolerRecord(_directory, "test").Write(dcp.Id, Path.Combine(_directory, "no.socket"));
 
         Assert.Equal(OcfCode.GenericError, await RunAsync("pooler", "monitor", file));
         Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
@@ -117,9 +117,9 @@ public sealed class PoolerRecordTests : IDisposable
     [Fact]
     public async Task A_frozen_group_is_ended_by_stop()
     {
-        var file = Path.Combine(_scratch, "dcp.ini");
-        using var dcp = StartAs("supervise", file);
-        new PoolerRecord(_scratch, "test").Write(dcp.Id, Path.Combine(_scratch, "no.socket"));
+        var file = Path.Combine(_directory, "dcp.ini");
+        using var dcp = StartFakeDcp("supervise", file);
+        new PoolerRecord(_directory, "test").Write(dcp.Id, Path.Combine(_directory, "no.socket"));
         ProcessSignal.Send(-dcp.Id, ProcessSignal.Stop);
 
         Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
@@ -139,8 +139,8 @@ public sealed class PoolerRecordTests : IDisposable
         while (await client.ReceiveAsync(new byte[1000]) > 0) { }
     }
 
-    /// <summary>A leader of a group of its own with a child, and a command line as the supervisor's.</summary>
-    private static Process StartAs(string verb, string file)
+    /// <summary>Starts a process group leader with one child, and with a command line like the supervisor's.</summary>
+    private static Process StartFakeDcp(string verb, string file)
     {
         ProcessStartInfo info = new("setsid", ["sh", "-c", "sleep 600 & echo; wait", "dcp", verb, file])
         {
@@ -157,7 +157,7 @@ public sealed class PoolerRecordTests : IDisposable
         {
             ["OCF_RESKEY_config"] = file,
             ["OCF_RESKEY_ip"] = "203.0.113.9",
-            ["HA_RSCTMP"] = _scratch,
+            ["HA_RSCTMP"] = _directory,
             ["OCF_RESOURCE_INSTANCE"] = "test:0",
         };
         return AgentProgram.RunAsync(

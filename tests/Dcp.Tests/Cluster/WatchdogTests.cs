@@ -2,7 +2,7 @@ using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Tests.Cluster;
 
-/// <summary>SBD's settings, which are the distribution's file and the administrator's.</summary>
+/// <summary>SBD's settings file, which dcp shares with the distribution and the administrator.</summary>
 public sealed class WatchdogTests
 {
     /// <summary>Parts of Debian's file, with a change of the administrator's.</summary>
@@ -16,7 +16,7 @@ public sealed class WatchdogTests
 
         """;
 
-    private const string Release010File = """
+    private const string FileOfVersion010 = """
         # Written by 'dcp cluster join'.
         SBD_PACEMAKER=yes
         SBD_STARTMODE=always
@@ -26,7 +26,7 @@ public sealed class WatchdogTests
 
         """;
 
-    /// <summary>As systemd and a shell read them: the last one wins.</summary>
+    /// <summary>Parses settings as systemd and a shell do: the last assignment wins.</summary>
     private static Dictionary<string, string> Read(string text)
     {
         Dictionary<string, string> settings = [];
@@ -38,7 +38,7 @@ public sealed class WatchdogTests
     [Theory]
     [InlineData("")]
     [InlineData(DistributionFile)]
-    [InlineData(Release010File)]
+    [InlineData(FileOfVersion010)]
     [InlineData(DistributionFile + "SBD_DEVICE=/dev/sda1")]
     public void Dcps_settings_win_and_the_others_stay(string before)
     {
@@ -56,7 +56,7 @@ public sealed class WatchdogTests
     [Theory]
     [InlineData("", "")]
     [InlineData(DistributionFile, DistributionFile)]
-    [InlineData(Release010File, "")]
+    [InlineData(FileOfVersion010, "")]
     public void A_host_that_leaves_has_its_file_as_it_was(string before, string after)
     {
         var twice = Watchdog.WithSettings(Watchdog.WithSettings(before, 7), 8);

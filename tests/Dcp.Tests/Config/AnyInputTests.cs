@@ -56,7 +56,7 @@ public sealed class AnyInputTests
         "5min",
     ];
 
-    private static readonly Gen<string> Mixed = Gen.OneOf(
+    private static readonly Gen<string> s_mixedText = Gen.OneOf(
             OneOf(Fragments),
             OneOf(Fragments),
             Gen.String[0, 4],
@@ -72,19 +72,20 @@ public sealed class AnyInputTests
             .Seeded()
             .Sample(bytes =>
             {
-                if (TextFile.Decode(bytes, "any", out var errorLine, out var wrong) is { } text)
-                    return ConsistentWhenLoaded(text);
+                if (TextFile.Decode(bytes, "any", out var errorLine, out var error) is { } text)
+                    return LoadsConsistently(text);
                 // UTF-16 is a fault of the whole file; any other has a line.
-                return wrong.Length > 0 && errorLine.Line > 0 != wrong.Contains("UTF-16", StringComparison.Ordinal);
+                return error.Length > 0 && errorLine.Line > 0 != error.Contains("UTF-16", StringComparison.Ordinal);
             });
     }
 
     [Fact]
-    public void Any_mix_of_configuration_fragments_causes_no_exception() => Mixed.Seeded().Sample(ConsistentWhenLoaded);
+    public void Any_mix_of_configuration_fragments_causes_no_exception() =>
+        s_mixedText.Seeded().Sample(LoadsConsistently);
 
     [Fact]
     public void Any_text_as_an_auth_file_causes_no_exception() =>
-        Mixed
+        s_mixedText
             .Seeded()
             .Sample(text =>
             {
@@ -108,7 +109,7 @@ public sealed class AnyInputTests
         Gen.Select(
                 OneOf(SettingsTable.All),
                 Gen.OneOf(
-                    Mixed,
+                    s_mixedText,
                     Gen.String,
                     Gen.Double.Select(d => d.ToString("R", null)),
                     Gen.Int.Select(i => $"{i}ms")
@@ -126,7 +127,7 @@ public sealed class AnyInputTests
 
     private static Gen<T> OneOf<T>(IReadOnlyList<T> values) => Gen.Int[0, values.Count - 1].Select(i => values[i]);
 
-    private static bool ConsistentWhenLoaded(string text)
+    private static bool LoadsConsistently(string text)
     {
         var (config, problems) = ConfigLoader.LoadText(text, "any");
         var errors = problems.Any(p => p.Severity == ProblemSeverity.Error);

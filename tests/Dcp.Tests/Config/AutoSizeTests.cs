@@ -4,13 +4,13 @@ namespace Dcp.Tests.Config;
 
 public sealed class AutoSizeTests
 {
-    private const string Transactions = "[pgbouncer]\nauth_type = any\npool_mode = transaction\n";
+    private const string TransactionModeConfig = "[pgbouncer]\nauth_type = any\npool_mode = transaction\n";
 
     [Fact]
     public void An_automatic_size_uses_the_database_s_or_the_global_bounds()
     {
         var (config, problems) = ConfigText.Load(
-            Transactions
+            TransactionModeConfig
                 + "auto_pool_size_max = 50\nmin_pool_size = 3\n[databases]\na = host=x user=u pool_size=auto\nb = host=x user=u pool_size=AUTO auto_pool_size_min=5 auto_pool_size_max=9\nc = host=x user=u\n"
         );
         Assert.Empty(problems);
@@ -25,7 +25,7 @@ public sealed class AutoSizeTests
     public void Auto_may_be_the_default_and_a_user_s_size_or_session_pooling_overrides_it()
     {
         var (config, problems) = ConfigText.Load(
-            Transactions
+            TransactionModeConfig
                 + "default_pool_size = auto\n[databases]\na = host=x\nb = host=x pool_size=7\n[users]\ns = pool_mode=session\nf = pool_size=4\n"
         );
         Assert.NotNull(config);
@@ -54,7 +54,7 @@ public sealed class AutoSizeTests
     public void A_user_may_have_an_automatic_size() =>
         Assert.Equal(
             new SizeBounds(2, 100),
-            ConfigText.Settings("pool_mode = transaction", "pool_size=5", "pool_size=auto").AutoSize
+            ConfigText.LoadSettings("pool_mode = transaction", "pool_size=5", "pool_size=auto").AutoSize
         );
 
     [Theory]
@@ -85,7 +85,7 @@ public sealed class AutoSizeTests
     public void Settings_that_contradict_an_automatic_size_are_reported(string entry, string expected) =>
         Assert.Contains(
             $"t.ini:5: {expected}",
-            ConfigText.Load($"{Transactions}[databases]\na = host=x user=u {entry}\n").Problems
+            ConfigText.Load($"{TransactionModeConfig}[databases]\na = host=x user=u {entry}\n").Problems
         );
 
     [Fact]

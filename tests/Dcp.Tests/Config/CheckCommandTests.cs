@@ -10,7 +10,7 @@ public sealed class CheckCommandTests
         "[pgbouncer]\nauth_type = any\nlisten_addr = 127.0.0.1\n[databases]\na = host=x user=u\n";
 
     [Fact]
-    public void A_good_file_is_code_0_and_a_summary()
+    public void A_valid_file_prints_a_summary_and_exits_with_0()
     {
         using TempFolder folder = new();
         var path = folder.Write("good.ini", ValidConfig);
@@ -40,14 +40,14 @@ public sealed class CheckCommandTests
     {
         using TempFolder folder = new();
         var path = folder.Write("socket.ini", ValidConfig.Replace("listen_addr = 127.0.0.1", "listen_port = 6432"));
-        var translated = folder.Write("meant.ini", ValidConfig.Replace("listen_addr = 127.0.0.1", "listen_addr ="));
+        var explicitPath = folder.Write("meant.ini", ValidConfig.Replace("listen_addr = 127.0.0.1", "listen_addr ="));
 
         Assert.StartsWith(
             $"{path}:3: warning: dcp listens on its Unix socket only; set listen_addr = 127.0.0.1 for TCP",
             Run(path).Error,
             StringComparison.Ordinal
         );
-        Assert.Empty(Run(translated).Error);
+        Assert.Empty(Run(explicitPath).Error);
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class CheckCommandTests
         );
 
     [Fact]
-    public void Json_holds_everything()
+    public void JSON_output_has_the_summary_and_the_problems()
     {
         using TempFolder folder = new();
         var path = folder.Write("bad.ini", ValidConfig + "x = host=\n");

@@ -157,17 +157,17 @@ public sealed class ChecksTests
     }
 
     [Fact]
-    public void The_path_of_a_unix_socket_is_measured_with_its_name()
+    public void The_unix_socket_path_limit_includes_the_file_name()
     {
         // 13 bytes of "/.s.PGSQL.6432" and a slash: 93 make 107.
-        var fits = "@" + new string('x', Target.MaxSocketPathLength - "/.s.PGSQL.6432".Length - 1);
+        var longestDirectory = "@" + new string('x', Target.MaxSocketPathLength - "/.s.PGSQL.6432".Length - 1);
 
-        Assert.Empty(Problems(fits));
+        Assert.Empty(Problems(longestDirectory));
         Assert.Equal(
             "t.ini:3: error: unix_socket_dir is too long: the path including /.s.PGSQL.6432 must not exceed 107 bytes",
-            Assert.Single(Problems(fits + "x"))
+            Assert.Single(Problems(longestDirectory + "x"))
         );
-        Assert.Single(Problems(fits[..^1] + "é"));
+        Assert.Single(Problems(longestDirectory[..^1] + "é"));
 
         static string[] Problems(string directory) =>
             ConfigText
@@ -176,7 +176,7 @@ public sealed class ChecksTests
     }
 
     [Fact]
-    public void The_path_of_a_databases_unix_socket_is_measured_as_well() =>
+    public void A_database_s_unix_socket_path_has_a_length_limit() =>
         Assert.Equal(
             "t.ini:4: error: database \"a\": the path of the Unix socket is longer than 107 bytes",
             ConfigText.LoadSingleProblem(
@@ -223,7 +223,7 @@ public sealed class ChecksTests
     public void A_forced_user_with_a_scram_secret_alone_is_warned_about()
     {
         using TempFolder folder = new();
-        var users = folder.Write("users.txt", $"\"u\" \"{SecretTests.Scram}\"\n");
+        var users = folder.Write("users.txt", $"\"u\" \"{SecretTests.ScramSecretText}\"\n");
 
         Assert.Equal(
             "t.ini:4: warning: database \"a\": dcp cannot log in as user \"u\" with a SCRAM secret; use the plain-text password",
@@ -237,7 +237,7 @@ public sealed class ChecksTests
         using TempFolder folder = new();
         var file = folder.Write(
             "x.pem",
-            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.GetKey(Certificates.Server)}\n"
+            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.GetKeyPem(Certificates.Server)}\n"
         );
 
         ConfigText.LoadValid(
@@ -251,7 +251,7 @@ public sealed class ChecksTests
         using TempFolder folder = new();
         var file = folder.Write(
             "x.pem",
-            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.GetKey(Certificates.Server)}\n"
+            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.GetKeyPem(Certificates.Server)}\n"
         );
         File.SetUnixFileMode(file, (UnixFileMode)0b110_110_110);
 
@@ -269,8 +269,8 @@ public sealed class ChecksTests
     {
         using TempFolder folder = new();
         var certificate = folder.Write("server.crt", Certificates.Server.ExportCertificatePem());
-        var key = folder.Write("server.key", Certificates.GetKey(Certificates.Server));
-        var other = folder.Write("other.key", Certificates.GetKey(Certificates.Client));
+        var key = folder.Write("server.key", Certificates.GetKeyPem(Certificates.Server));
+        var other = folder.Write("other.key", Certificates.GetKeyPem(Certificates.Client));
 
         Assert.Equal(
             $"t.ini:5: error: TLS setup failed: {other}: the private key does not match the certificate in {certificate}",

@@ -12,5 +12,5 @@ public sealed class ClientLifetimeTests
         string database,
         string user,
         int minutes
-    ) => Assert.Equal(TimeSpan.FromMinutes(minutes), ConfigText.Settings(global, database, user).ClientLifetime);
+    ) => Assert.Equal(TimeSpan.FromMinutes(minutes), ConfigText.LoadSettings(global, database, user).ClientLifetime);
 }

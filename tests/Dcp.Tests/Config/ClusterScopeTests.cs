@@ -4,18 +4,18 @@ namespace Dcp.Tests.Config;
 
 public sealed class ClusterScopeTests
 {
-    private const string Cluster =
+    private const string ClusterSection =
         "[cluster]\nname = test\nnode ha1 = 10.0.0.1\nnode ha2 = 10.0.0.2\nnode ha3 = 10.0.0.3\n";
 
     [Theory]
     [InlineData(
         "scope=cluster max_db_connections=2",
-        Cluster,
+        ClusterSection,
         "max_db_connections (2) is less than the number of nodes (3)"
     )]
-    [InlineData("scope=cluster pool_size=1", Cluster, "the pool size (1) is less than the number of nodes (3)")]
+    [InlineData("scope=cluster pool_size=1", ClusterSection, "the pool size (1) is less than the number of nodes (3)")]
     [InlineData("scope=cluster", "", "requires a [cluster] section")]
-    [InlineData("scope=host", Cluster, "expected node, cluster")]
+    [InlineData("scope=host", ClusterSection, "expected node, cluster")]
     public void Limits_that_cannot_be_shared_are_rejected(string entry, string cluster, string message)
     {
         var (config, problems) = ConfigLoader.LoadText(
@@ -40,7 +40,7 @@ public sealed class ClusterScopeTests
     )
     {
         var (config, _) = ConfigLoader.LoadText(
-            $"[databases]\napp = host=10.0.0.9\n[pgbouncer]\nlisten_addr = *\ncluster_guaranteed = {percent}\n{Cluster}",
+            $"[databases]\napp = host=10.0.0.9\n[pgbouncer]\nlisten_addr = *\ncluster_guaranteed = {percent}\n{ClusterSection}",
             "t.ini"
         );
 
@@ -49,10 +49,10 @@ public sealed class ClusterScopeTests
     }
 
     [Fact]
-    public void A_reserve_has_no_effect_on_what_all_nodes_share()
+    public void A_reserve_pool_has_no_effect_with_cluster_scope()
     {
         var (config, problems) = ConfigLoader.LoadText(
-            $"[databases]\napp = host=10.0.0.9 reserve_pool_size=5\nown = host=10.0.0.9 scope=node reserve_pool_size=5\n[pgbouncer]\nlisten_addr = *\nlimit_scope = cluster\n{Cluster}",
+            $"[databases]\napp = host=10.0.0.9 reserve_pool_size=5\nown = host=10.0.0.9 scope=node reserve_pool_size=5\n[pgbouncer]\nlisten_addr = *\nlimit_scope = cluster\n{ClusterSection}",
             "t.ini"
         );
 

@@ -44,12 +44,12 @@ public sealed class ConfigLoaderTests
         var app = config.Databases["app"];
         Assert.Equal([new Target("10.0.0.1", 26257), new Target("10.0.0.2", 26257)], app.Targets);
         Assert.Equal(("flights", 7, new Position("t.ini", 2)), (app.DbName, config.GetSettings(app).PoolSize, app.At));
-        var words = config.Databases["two words"];
+        var twoWordEntry = config.Databases["two words"];
         Assert.Equal(
             ("app", new Secret("it's"), PoolMode.Statement, "two words"),
-            (words.User, words.Password, config.GetSettings(words).PoolMode, words.DbName)
+            (twoWordEntry.User, twoWordEntry.Password, config.GetSettings(twoWordEntry).PoolMode, twoWordEntry.DbName)
         );
-        Assert.Equal("/run/postgresql/.s.PGSQL.5432", words.Targets.Single().SocketPath);
+        Assert.Equal("/run/postgresql/.s.PGSQL.5432", twoWordEntry.Targets.Single().SocketPath);
         Assert.Equal(9, config.GetSettings(null, "app").MaxUserConnections);
         Assert.Equal(TimeSpan.FromSeconds(5), config.GetSettings(null, "app").QueryWaitTimeout);
         Assert.Equal(StoredSecretKind.Plain, config.Secrets.Find("app")!.Kind);
@@ -64,7 +64,7 @@ public sealed class ConfigLoaderTests
 
         Assert.Equal("a", config.FindDatabase("own")!.Host);
         var other = config.FindDatabase("other")!;
-        Assert.Equal(("other", "other", "b", true), (other.Name, other.DbName, other.Host, other.IsAuto));
+        Assert.Equal(("other", "other", "b", true), (other.Name, other.DbName, other.Host, other.IsAutoCreated));
         Assert.Equal([new Target("b", 5432)], other.Targets);
         Assert.Null(config.FindDatabase("pgbouncer"));
     }
@@ -219,16 +219,16 @@ public sealed class ConfigLoaderTests
     [InlineData("connect_query='select 1'", false)]
     [InlineData("load_balance_hosts=disable", false)]
     [InlineData("password=new", false)]
-    public void Servers_are_kept_unless_what_they_depend_on_changed(string change, bool kept)
+    public void Servers_are_reused_unless_their_connection_options_changed(string change, bool kept)
     {
         var before = LoadSingleDatabase("");
 
         Assert.Equal(kept, LoadSingleDatabase(change).CanReuseServersOf(before));
 
-        static DatabaseConfig LoadSingleDatabase(string keys) =>
-            ConfigText.Load($"[databases]\na = host=x user=u {keys}\n[pgbouncer]\nauth_type=any\n").Config!.Databases[
-                "a"
-            ];
+        static DatabaseConfig LoadSingleDatabase(string entryOptions) =>
+            ConfigText
+                .Load($"[databases]\na = host=x user=u {entryOptions}\n[pgbouncer]\nauth_type=any\n")
+                .Config!.Databases["a"];
     }
 
     [Fact]

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Config;
 /// <summary>Loads configurations written in tests, under the file name <c>t.ini</c>.</summary>
 internal static class ConfigText
 {
-    /// <summary>Settings with which a configuration has nothing to be said about it.</summary>
+    /// <summary>The fewest settings that cause no warning.</summary>
     public const string MinimalSettings = "auth_type = any";
 
     public static (DcpConfig? Config, string[] Problems) Load(string text)
@@ -23,7 +23,7 @@ internal static class ConfigText
     }
 
     /// <summary>The settings for a database and a user whose entries have these keys.</summary>
-    public static PoolerSettings Settings(string global, string database = "", string user = "")
+    public static PoolerSettings LoadSettings(string global, string database = "", string user = "")
     {
         var users = user.Length > 0 ? $"[users]\nu = {user}\n" : "";
         var (config, _) = Load(

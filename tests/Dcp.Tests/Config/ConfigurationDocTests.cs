@@ -17,7 +17,7 @@ public sealed partial class ConfigurationDocTests
     ];
 
     /// <summary>Long forms of what a value may be, which the page explains once.</summary>
-    private static readonly (string Long, string Abbreviate)[] s_kinds =
+    private static readonly (string LongForm, string Abbreviate)[] s_abbreviations =
     [
         (", or -1 for the default", ""),
         (", or a comma-separated list with one port per host", ""),
@@ -84,10 +84,10 @@ public sealed partial class ConfigurationDocTests
             "web" => FormatKeys(WebKeys.All),
             "metrics" => FormatKeys(MetricsKeys.All),
             "no effect" => FormatIgnoredSettings(),
-            _ => Settings(part),
+            _ => FormatSettings(part),
         };
 
-    /// <summary>By what a reader wants to do; in the order of the code, which begins with what matters most.</summary>
+    /// <summary>Groups settings by task. Within a section they keep the code's order, most important first.</summary>
     private static string GetSection(Setting setting) =>
         setting.Name switch
         {
@@ -103,7 +103,7 @@ public sealed partial class ConfigurationDocTests
             _ => "network",
         };
 
-    private static string Settings(string part) =>
+    private static string FormatSettings(string part) =>
         GeneratedPart.Table(
             "setting | type | default | description",
             from setting in PoolSettings
@@ -116,7 +116,7 @@ public sealed partial class ConfigurationDocTests
             let value = setting.Default is { Length: > 0 } text ? $"`{text}`" : ""
             let restart = setting.IsChangeable ? "" : " *(restart)*"
             select $"<a id=\"{setting.Name}\"></a>`{setting.Name}` | {Abbreviate(setting.Allowed)} | {value} | "
-                + $"{Text(setting)}{restart}"
+                + $"{FormatDescription(setting)}{restart}"
         );
 
     private static string FormatIgnoredSettings() =>
@@ -124,8 +124,8 @@ public sealed partial class ConfigurationDocTests
             "setting | reason",
             from setting in SettingsTable.All
             where setting.NoEffectReason is not null
-            group $"`{setting.Name}`" by setting.NoEffectReason into alike
-            select $"{string.Join(", ", alike)} | {alike.Key}"
+            group $"`{setting.Name}`" by setting.NoEffectReason into sameRow
+            select $"{string.Join(", ", sameRow)} | {sameRow.Key}"
         );
 
     /// <summary>Keys with the same meaning, such as those that replace a setting, share a row.</summary>
@@ -135,22 +135,25 @@ public sealed partial class ConfigurationDocTests
             "key | type | description",
             from key in keys
             where isHealthCheck || !s_checkKeys.Contains(key.Name)
-            group key by Text(key) into alike
-            let names = alike.Select(key => $"`{key.Name}`")
-            let takes = alike.Select(key => Abbreviate(key.Allowed)).Distinct().ToArray()
-            select $"{string.Join(", ", names)} | {(takes is [var one] ? one : "varies")} | {alike.Key}"
+            group key by FormatDescription(key) into sameRow
+            let names = sameRow.Select(key => $"`{key.Name}`")
+            let valueTypes = sameRow.Select(key => Abbreviate(key.Allowed)).Distinct().ToArray()
+            select $"{string.Join(", ", names)} | {(valueTypes is [var one] ? one : "varies")} | {sameRow.Key}"
         );
 
-    /// <summary>Pages that it names become links.</summary>
-    private static string Text<TModel>(Key<TModel> key)
+    /// <summary>Formats a key's description, turning page names into links.</summary>
+    private static string FormatDescription<TModel>(Key<TModel> key)
         where TModel : class =>
-        PageRegex().Replace(key.Description, page => $"[{Title(page.Value)}]({page.Groups[1]}.md)");
+        PageRegex().Replace(key.Description, page => $"[{ReadTitle(page.Value)}]({page.Groups[1]}.md)");
 
-    private static string Title(string page) => Repository.Read(page).Split('\n')[0].TrimStart('#', ' ');
+    private static string ReadTitle(string page) => Repository.Read(page).Split('\n')[0].TrimStart('#', ' ');
 
     private static string Abbreviate(string allowed) =>
         BytesRegex()
-            .Replace(s_kinds.Aggregate(allowed, (text, kind) => text.Replace(kind.Long, kind.Abbreviate)), "size");
+            .Replace(
+                s_abbreviations.Aggregate(allowed, (text, kind) => text.Replace(kind.LongForm, kind.Abbreviate)),
+                "size"
+            );
 
     [GeneratedRegex(@"docs/([\w-]+)\.md")]
     private static partial Regex PageRegex();

@@ -8,7 +8,7 @@ internal sealed class CountingDictionary<TKey, TValue>(IReadOnlyDictionary<TKey,
     : IReadOnlyDictionary<TKey, TValue>
     where TKey : notnull
 {
-    internal int Steps { get; private set; }
+    internal int EnumeratedCount { get; private set; }
 
     public int Count => entries.Count;
 
@@ -26,7 +26,7 @@ internal sealed class CountingDictionary<TKey, TValue>(IReadOnlyDictionary<TKey,
     {
         foreach (var entry in entries)
         {
-            Steps++;
+            EnumeratedCount++;
             yield return entry;
         }
     }

@@ -11,19 +11,19 @@ public sealed class EffectiveSettingsTests
         const string database = "pool_size=3 reserve_pool_size=4 pool_mode=transaction";
         const string user = "pool_size=5 reserve_pool_size=6 pool_mode=statement";
 
-        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.Settings(global)));
-        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.Settings(global, user: "query_timeout=1")));
-        Assert.Equal((3, 4, PoolMode.Transaction), GetSizes(ConfigText.Settings(global, database)));
-        Assert.Equal((5, 6, PoolMode.Statement), GetSizes(ConfigText.Settings(global, database, user)));
+        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.LoadSettings(global)));
+        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.LoadSettings(global, user: "query_timeout=1")));
+        Assert.Equal((3, 4, PoolMode.Transaction), GetSizes(ConfigText.LoadSettings(global, database)));
+        Assert.Equal((5, 6, PoolMode.Statement), GetSizes(ConfigText.LoadSettings(global, database, user)));
 
         static (int, int, PoolMode) GetSizes(PoolerSettings settings) =>
             (settings.PoolSize, settings.ReserveServers, settings.PoolMode);
     }
 
     [Fact]
-    public void Zero_is_a_size_but_not_a_limit()
+    public void Zero_overrides_a_pool_size_but_not_a_connection_limit_or_lifetime()
     {
-        var settings = ConfigText.Settings(
+        var settings = ConfigText.LoadSettings(
             "reserve_pool_size = 9\nmax_db_connections = 7\nmax_user_connections = 8",
             "pool_size=0 reserve_pool_size=0 max_db_connections=0 server_lifetime=0",
             "max_user_connections=0"
@@ -41,34 +41,35 @@ public sealed class EffectiveSettingsTests
     [InlineData(5, 9, 5)]
     [InlineData(0, 9, 9)]
     public void The_minimum_size_is_capped_by_the_size(int size, int min, int expected) =>
-        Assert.Equal(expected, ConfigText.Settings("", $"pool_size={size} min_pool_size={min}").MinServers);
+        Assert.Equal(expected, ConfigText.LoadSettings("", $"pool_size={size} min_pool_size={min}").MinServers);
 
     [Fact]
     public void Without_a_reserve_timeout_there_is_no_reserve() =>
-        Assert.Equal(0, ConfigText.Settings("reserve_pool_size = 3\nreserve_pool_timeout = 0").ReserveServers);
+        Assert.Equal(0, ConfigText.LoadSettings("reserve_pool_size = 3\nreserve_pool_timeout = 0").ReserveServers);
 
     [Fact]
     public void A_clients_wait_is_limited_by_its_user_then_its_database_then_the_setting()
     {
-        Assert.Equal(TimeSpan.FromSeconds(120), Wait("", ""));
-        Assert.Equal(TimeSpan.FromSeconds(2), Wait("query_wait_timeout=2", ""));
-        Assert.Equal(TimeSpan.Zero, Wait("query_wait_timeout=2", "query_wait_timeout=0"));
+        Assert.Equal(TimeSpan.FromSeconds(120), GetWaitTimeout("", ""));
+        Assert.Equal(TimeSpan.FromSeconds(2), GetWaitTimeout("query_wait_timeout=2", ""));
+        Assert.Equal(TimeSpan.Zero, GetWaitTimeout("query_wait_timeout=2", "query_wait_timeout=0"));
 
-        static TimeSpan Wait(string database, string user) => ConfigText.Settings("", database, user).QueryWaitTimeout;
+        static TimeSpan GetWaitTimeout(string database, string user) =>
+            ConfigText.LoadSettings("", database, user).QueryWaitTimeout;
     }
 
     [Fact]
     public void A_users_other_timeouts_replace_the_global_ones_when_above_zero()
     {
-        var one = TimeSpan.FromSeconds(1);
+        var oneSecond = TimeSpan.FromSeconds(1);
 
-        var settings = ConfigText.Settings(
+        var settings = ConfigText.LoadSettings(
             "idle_transaction_timeout = 1\nclient_idle_timeout = 1\nquery_timeout = 1\ntransaction_timeout = 1",
             user: "idle_transaction_timeout=2 client_idle_timeout=0 query_timeout=3"
         );
 
         Assert.Equal(
-            (2 * one, one, 3 * one, one),
+            (2 * oneSecond, oneSecond, 3 * oneSecond, oneSecond),
             (
                 settings.IdleTransactionTimeout,
                 settings.ClientIdleTimeout,
@@ -91,9 +92,9 @@ public sealed class EffectiveSettingsTests
     }
 
     [Fact]
-    public void Minus_one_leaves_a_value_to_the_next_entry()
+    public void Minus_one_falls_back_to_the_database_or_global_value()
     {
-        var settings = ConfigText.Settings(
+        var settings = ConfigText.LoadSettings(
             "pool_mode = statement",
             "pool_size=7",
             "pool_size=3 pool_size=-1 pool_mode=-1"

@@ -15,11 +15,7 @@ public sealed class EntryAddressTests
     [InlineData("a_ro = host=x dbname=a listen=*:5001\n* = host=y listen=*:5001", "b", "b")]
     [InlineData("a_ro = host=x dbname=a virtual_clusters=* listen=*:5001", "acme.a", "acme.a_ro")]
     [InlineData("a_ro = host=x dbname=a listen=*:5001", "acme.a", null)]
-    public void A_client_gets_the_entry_with_the_name_or_with_the_database(
-        string entries,
-        string requested,
-        string? entry
-    )
+    public void An_address_finds_its_entry_by_entry_name_or_by_dbname(string entries, string requested, string? entry)
     {
         var address = Load(entries).Addresses[new BindAddress("*", 5001)];
 
@@ -31,8 +27,11 @@ public sealed class EntryAddressTests
     [InlineData("*_ro = host=x dbname=b", "a_ro", "b")]
     [InlineData("*_ro = host=x\na_ro = host=y dbname=c", "a_ro", "c")]
     [InlineData("*_ro = host=x\n* = host=y", "_ro", "_ro")]
-    public void An_entry_with_an_ending_stands_for_all_such_names(string entries, string name, string database) =>
-        Assert.Equal(database, Load(entries).FindDatabase(name)!.DbName);
+    public void A_wildcard_entry_with_a_suffix_matches_names_with_that_suffix(
+        string entries,
+        string name,
+        string database
+    ) => Assert.Equal(database, Load(entries).FindDatabase(name)!.DbName);
 
     [Theory]
     [InlineData(
@@ -79,7 +78,7 @@ public sealed class EntryAddressTests
         );
 
     [Fact]
-    public void Addresses_that_do_not_meet_are_fine() =>
+    public void Addresses_that_do_not_overlap_are_accepted() =>
         ConfigText.LoadValid(
             "[pgbouncer]\nauth_type = any\n[databases]\n"
                 + "a = host=x user=u listen=127.0.0.1:5001,0.0.0.0:5002\n"

@@ -6,16 +6,16 @@ namespace Dcp.Tests.Config;
 /// <summary>The samples for cloud services cannot run here, but they must fit dcp and its service.</summary>
 public sealed class ExpiringPasswordGuideTests
 {
-    private const string Page = "docs/expiring-passwords.md";
+    private const string PagePath = "docs/expiring-passwords.md";
 
-    private static readonly Sample[] s_samples = [.. Sample.Parse(Page, Repository.Read(Page))];
+    private static readonly Sample[] s_samples = [.. Sample.Parse(PagePath, Repository.Read(PagePath))];
 
     [Fact]
     public void Every_providers_command_is_valid()
     {
         string[] commands =
         [
-            .. from line in Repository.Read(Page).Split('\n')
+            .. from line in Repository.Read(PagePath).Split('\n')
             let cells = line.Split(" | ")
             where cells is [_, ['`', ..], _] && cells[0] != "| provider"
             select cells[1].Trim('`'),
@@ -25,7 +25,7 @@ public sealed class ExpiringPasswordGuideTests
         Assert.All(commands, command =>
         {
             var text = $"[databases]\napp = host=pg1 user=app password_command='{command}'\n[pgbouncer]\n";
-            var (config, problems) = ConfigLoader.LoadText(text, Page);
+            var (config, problems) = ConfigLoader.LoadText(text, PagePath);
             Assert.True(config is not null, string.Join('\n', problems));
         });
     }

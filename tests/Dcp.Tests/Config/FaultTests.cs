@@ -15,7 +15,7 @@ public sealed class FaultTests : IDisposable
     [InlineData("auth_type = hba\nauth_hba_file = /nonexistent\n")]
     public void A_missing_file_of_users_or_rules_does_not_prevent_a_start(string extra)
     {
-        var path = Ini($"auth_file = /nonexistent\n{extra}");
+        var path = WriteIni($"auth_file = /nonexistent\n{extra}");
 
         var (config, problems) = ConfigLoader.Load(path);
 
@@ -26,7 +26,7 @@ public sealed class FaultTests : IDisposable
     [Fact]
     public void With_strict_a_missing_file_prevents_the_start()
     {
-        var (config, problems) = ConfigLoader.Load(Ini("auth_file = /nonexistent\nstrict = 1\n"));
+        var (config, problems) = ConfigLoader.Load(WriteIni("auth_file = /nonexistent\nstrict = 1\n"));
 
         Assert.Null(config);
         Assert.Equal(ProblemSeverity.Error, Assert.Single(problems).Severity);
@@ -35,10 +35,10 @@ public sealed class FaultTests : IDisposable
     [Fact]
     public void Users_stay_when_their_file_is_removed_at_a_reload()
     {
-        var users = _folder.Write("users.txt", "\"a\" \"1\"\n");
-        var path = Ini($"auth_file = {users}\n");
+        var userFile = _folder.Write("users.txt", "\"a\" \"1\"\n");
+        var path = WriteIni($"auth_file = {userFile}\n");
         var (before, _) = ConfigLoader.Load(path);
-        File.Delete(users);
+        File.Delete(userFile);
 
         Assert.True(ConfigLoader.Load(path, before).Config?.Secrets.Contains("a"));
     }
@@ -46,13 +46,13 @@ public sealed class FaultTests : IDisposable
     [Fact]
     public void Lines_that_are_not_UTF8_are_skipped()
     {
-        var users = _folder["users.txt"];
-        File.WriteAllBytes(users, Encoding.Latin1.GetBytes("; Größe\n\"a\" \"1\"\n\"b\" \"ß\"\n\"c\" \"1\"\n"));
+        var userFile = _folder["users.txt"];
+        File.WriteAllBytes(userFile, Encoding.Latin1.GetBytes("; Größe\n\"a\" \"1\"\n\"b\" \"ß\"\n\"c\" \"1\"\n"));
         var path = _folder["dcp.ini"];
         File.WriteAllBytes(
             path,
             Encoding.Latin1.GetBytes(
-                $"; Größe\n[pgbouncer]\nauth_file = {users}\n[databases]\nx = host=h password=ß\ny = host=h\n"
+                $"; Größe\n[pgbouncer]\nauth_file = {userFile}\n[databases]\nx = host=h password=ß\ny = host=h\n"
             )
         );
 
@@ -62,7 +62,11 @@ public sealed class FaultTests : IDisposable
         Assert.Equal(["a", "c"], config.Secrets.Names.Order(StringComparer.Ordinal));
         Assert.Equal(["y"], config.Databases.Keys);
         Assert.Equal(
-            [(path, 1, ProblemSeverity.Warning), (path, 5, ProblemSeverity.Fault), (users, 3, ProblemSeverity.Fault)],
+            [
+                (path, 1, ProblemSeverity.Warning),
+                (path, 5, ProblemSeverity.Fault),
+                (userFile, 3, ProblemSeverity.Fault),
+            ],
             problems.Select(problem => (problem.File, problem.Line, problem.Severity))
         );
     }
@@ -85,6 +89,6 @@ public sealed class FaultTests : IDisposable
         Assert.Equal(3, Assert.Single(ConfigLoader.Load(path).Problems).Line);
     }
 
-    private string Ini(string settings) =>
+    private string WriteIni(string settings) =>
         _folder.Write("dcp.ini", $"[pgbouncer]\n{settings}[databases]\na = host=x\n");
 }

@@ -12,8 +12,8 @@ public sealed class FileOpenerTests
     {
         using TempFolder folder = new();
         var pipe = folder["pipe"];
-        using (var make = Process.Start("mkfifo", [pipe]))
-            await make.WaitForExitAsync(TestContext.Current.CancellationToken);
+        using (var mkfifo = Process.Start("mkfifo", [pipe]))
+            await mkfifo.WaitForExitAsync(TestContext.Current.CancellationToken);
         Assert.Null(FileOpener.Open(pipe, TimeSpan.Zero));
 
         using var writer = Process.Start("sh", ["-c", "(echo a; sleep 0.1; echo b) > \"$0\"", pipe]);

@@ -8,8 +8,12 @@ public sealed class FirstMistakeTests
     [InlineData("", "max_connections = 5", "did you mean \"max_client_conn\"?")]
     [InlineData("", "sslmode = require", "did you mean \"server_tls_sslmode\"?")]
     [InlineData("sslmode=require", "", "unknown key \"sslmode\"; set server_tls_sslmode in [pgbouncer]")]
-    public void A_name_from_elsewhere_leads_to_the_right_setting(string key, string setting, string advice) =>
-        Assert.EndsWith(advice, Assert.Single(Load($"a = host=db user=u {key}", setting)), StringComparison.Ordinal);
+    public void A_setting_name_from_another_program_gets_a_suggestion(string key, string setting, string advice) =>
+        Assert.EndsWith(
+            advice,
+            Assert.Single(LoadProblems($"a = host=db user=u {key}", setting)),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("a = host=127.0.0.1 port=6432 user=u", "127.0.0.1", 1)]
@@ -22,7 +26,7 @@ public sealed class FirstMistakeTests
     public void An_entry_that_leads_back_to_itself_is_reported(string entries, string address, int loops) =>
         Assert.Equal(
             loops,
-            Load(entries, $"listen_addr = {address}")
+            LoadProblems(entries, $"listen_addr = {address}")
                 .Count(text => text.Contains("connect to itself", StringComparison.Ordinal))
         );
 
@@ -33,10 +37,10 @@ public sealed class FirstMistakeTests
     public void An_auth_user_without_a_password_is_reported_once(string entries, int warnings) =>
         Assert.Equal(
             warnings,
-            Load(entries, "auth_user = dcp_auth")
+            LoadProblems(entries, "auth_user = dcp_auth")
                 .Count(text => text.Contains("no password for auth_user \"dcp_auth\"", StringComparison.Ordinal))
         );
 
-    private static string[] Load(string entries, string setting) =>
+    private static string[] LoadProblems(string entries, string setting) =>
         ConfigText.Load($"[databases]\n{entries}\n[pgbouncer]\n{ConfigText.MinimalSettings}\n{setting}\n").Problems;
 }

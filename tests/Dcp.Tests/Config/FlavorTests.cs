@@ -52,10 +52,10 @@ public sealed class FlavorTests
         "server_lifetime_jitter=101%",
         "invalid value \"101%\" for server_lifetime_jitter; expected 0% to 100%"
     )]
-    public void Other_words_are_rejected(string words, string problem) =>
+    public void Invalid_flavor_options_are_rejected(string entryOptions, string problem) =>
         Assert.Contains(
             problem,
-            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_type=any\n[databases]\na = user=u {words}\n"),
+            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_type=any\n[databases]\na = user=u {entryOptions}\n"),
             StringComparison.Ordinal
         );
 
@@ -83,7 +83,7 @@ public sealed class FlavorTests
         );
         var found = config.FindDatabase(name);
 
-        Assert.Equal((cluster, dbName), (found?.Cluster, found?.DbName));
+        Assert.Equal((cluster, dbName), (found?.VirtualClusterName, found?.DbName));
         Assert.Null(config.FindDatabase("acme.closed"));
     }
 
@@ -97,7 +97,7 @@ public sealed class FlavorTests
     [InlineData("cluster:mine/app", "cluster:mine/app")]
     [InlineData("acme.app", "acme.app")]
     [InlineData("app", "app")]
-    public void A_virtual_cluster_in_front_of_a_slash_is_the_same_one(string requested, string expected)
+    public void The_cluster_slash_form_is_normalized_to_the_dotted_name(string requested, string expected)
     {
         var config = ConfigText.LoadValid(
             """
@@ -140,11 +140,11 @@ public sealed class FlavorTests
         "max_db_connections=500",
         "max_db_connections (500) is far more than CockroachDB can use at once; 3 hosts with 8 vCPUs each need 48 to 96 connections in total (2 to 4 per vCPU)"
     )]
-    public void A_pool_size_that_does_not_fit_the_nodes_is_reported(string words, string? problem)
+    public void A_pool_size_that_does_not_fit_the_nodes_is_reported(string entryOptions, string? problem)
     {
         var problems = ConfigText
             .Load(
-                $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n[databases]\na = host=x,y,z user=u flavor=cockroachdb node_vcpus=8 pool_mode=transaction {words}\n"
+                $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n[databases]\na = host=x,y,z user=u flavor=cockroachdb node_vcpus=8 pool_mode=transaction {entryOptions}\n"
             )
             .Problems;
 
@@ -159,11 +159,11 @@ public sealed class FlavorTests
     [InlineData("flavor=cockroachdb", false)]
     [InlineData("flavor=cockroachdb pool_mode=transaction", false)]
     [InlineData("flavor=auto", false)]
-    public void Session_pooling_that_breaks_during_a_drain_is_reported(string words, bool isReported)
+    public void Session_pooling_that_breaks_during_a_drain_is_reported(string entryOptions, bool isReported)
     {
         var problems = ConfigText
             .Load(
-                $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n[databases]\na = host=x user=u {words}\n"
+                $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n[databases]\na = host=x user=u {entryOptions}\n"
             )
             .Problems;
 
@@ -192,10 +192,10 @@ public sealed class FlavorTests
         );
     }
 
-    private static DatabaseConfig Load(string words, string settings = "") =>
+    private static DatabaseConfig Load(string entryOptions, string settings = "") =>
         ConfigText
             .LoadValid(
-                $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n{settings}[databases]\na = host=x user=u pool_mode=transaction {words}\n"
+                $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n{settings}[databases]\na = host=x user=u pool_mode=transaction {entryOptions}\n"
             )
             .Databases["a"];
 }

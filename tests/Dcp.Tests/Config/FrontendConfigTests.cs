@@ -8,7 +8,7 @@ public sealed class FrontendConfigTests
     [InlineData("[frontend x]", "t.ini:5: error: frontend \"x\" has no bind")]
     [InlineData("[web]", "t.ini:5: error: [web] has no listen")]
     [InlineData("[metrics]", "t.ini:5: error: [metrics] requires otlp_endpoint")]
-    public void A_section_without_entries_lacks_what_it_must_have(string section, string problem)
+    public void An_empty_section_reports_its_required_setting(string section, string problem)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"[pgbouncer]\nauth_type = any\n[databases]\na = host=x user=u\n{section}\n; nothing\n",
@@ -63,11 +63,11 @@ public sealed class FrontendConfigTests
         Assert.Equal(new CheckMethod(CheckKind.Http, 8080, "/health?ready=1"), two.Check.Method);
         Assert.Equal(
             (5, true, 7, true, ProxyProtocol.V2),
-            (two.Weight, two.Backup, two.MaxConn, two.ClosesConnectionsWhenDown, two.SendProxy)
+            (two.Weight, two.IsBackup, two.MaxConn, two.ClosesConnectionsWhenDown, two.SendProxy)
         );
         Assert.Equal(
             (CheckKind.Query, "select 'x'", "x", true),
-            (three.Check.Method.Kind, three.Check.Query, three.Check.Expect, three.Disabled)
+            (three.Check.Method.Kind, three.Check.Query, three.Check.ExpectedValue, three.IsDisabled)
         );
         Assert.Equal(("/run/postgresql/.s.PGSQL.5432", false), (four.Target.SocketPath, four.Check.IsEnabled));
     }

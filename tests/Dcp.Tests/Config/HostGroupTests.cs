@@ -5,7 +5,7 @@ namespace Dcp.Tests.Config;
 public sealed class HostGroupTests
 {
     [Fact]
-    public void Entries_belong_together_that_lead_to_one_host_by_whatever_way()
+    public void Entries_that_share_a_host_are_grouped_transitively()
     {
         var config = Load(
             "a = host=x",
@@ -18,7 +18,7 @@ public sealed class HostGroupTests
 
         var groups = HostGroup.CreateAll(config);
 
-        Assert.Equal(["a *", "b c e", "d"], groups.Select(Names).Order(StringComparer.Ordinal));
+        Assert.Equal(["a *", "b c e", "d"], groups.Select(FormatEntryNames).Order(StringComparer.Ordinal));
         Assert.Equal("w:5432", groups.Single(group => group.Entries.Count == 3).Name);
     }
 
@@ -52,6 +52,6 @@ public sealed class HostGroupTests
     private static DcpConfig Load(params string[] entries) =>
         ConfigText.Load($"[databases]\n{string.Join('\n', entries)}\n[pgbouncer]\nauth_type = trust\n").Config!;
 
-    private static string Names(HostGroup group) =>
+    private static string FormatEntryNames(HostGroup group) =>
         string.Join(' ', group.Entries.Select(entry => entry.Name).OrderBy(name => name == "*").ThenBy(name => name));
 }

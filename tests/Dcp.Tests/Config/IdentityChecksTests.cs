@@ -14,8 +14,8 @@ public sealed class IdentityChecksTests : IDisposable
     [InlineData("", "[users]\nanna = transaction_state=ignore", true)]
     [InlineData("user=u transaction_state=follow", "transaction_state = ignore", false)]
     [InlineData("user=u", "", false)]
-    public void Ignored_session_state_gets_a_warning(string keys, string extra, bool warns) =>
-        Assert.Equal(warns, Warns(keys, extra, "not reliable with transaction_state = ignore"));
+    public void Ignored_session_state_gets_a_warning(string entryOptions, string extra, bool warns) =>
+        Assert.Equal(warns, Warns(entryOptions, extra, "not reliable with transaction_state = ignore"));
 
     [Theory]
     [InlineData("trust", true)]
@@ -27,11 +27,11 @@ public sealed class IdentityChecksTests : IDisposable
         Assert.Equal(warns, Warns("user=u", $"auth_type = hba\nauth_hba_file = {rules}", "a trust rule"));
     }
 
-    private bool Warns(string keys, string extra, string text)
+    private bool Warns(string entryOptions, string extra, string text)
     {
-        var key = _folder.Write("key", new string('a', 64));
+        var keyFile = _folder.Write("key", new string('a', 64));
         var (config, problems) = ConfigText.Load(
-            $"[databases]\nd = host=x identity_setting=app.user identity_key_file={key} {keys}\n"
+            $"[databases]\nd = host=x identity_setting=app.user identity_key_file={keyFile} {entryOptions}\n"
                 + $"[pgbouncer]\npool_mode = transaction\n{extra}\n"
         );
 

@@ -12,12 +12,12 @@ public sealed class KeepAliveCheckTests
     public void A_file_that_lets_vanished_clients_keep_their_locks_for_long_gets_a_note()
     {
         using TempFolder folder = new();
-        var open = ValidConfig.Replace("127.0.0.1", "*") + "[pgbouncer]\n";
-        var path = folder.Write("open.ini", $"{open}tcp_keepidle = 7200\n");
-        var withoutKeepalive = folder.Write("mute.ini", $"{open}tcp_keepalive = 0\n");
+        var publicConfig = ValidConfig.Replace("127.0.0.1", "*") + "[pgbouncer]\n";
+        var path = folder.Write("open.ini", $"{publicConfig}tcp_keepidle = 7200\n");
+        var withoutKeepalive = folder.Write("mute.ini", $"{publicConfig}tcp_keepalive = 0\n");
         var withKeepalive = folder.Write(
             "heeded.ini",
-            $"{open}tcp_keepidle = 60\ntcp_keepintvl = 10\ntcp_keepcnt = 3\ntcp_user_timeout = 90000\n"
+            $"{publicConfig}tcp_keepidle = 60\ntcp_keepintvl = 10\ntcp_keepcnt = 3\ntcp_user_timeout = 90000\n"
         );
 
         var (code, output, error) = Run(path);
@@ -35,7 +35,7 @@ public sealed class KeepAliveCheckTests
             StringComparison.Ordinal
         );
         Assert.Empty(Run(withKeepalive).Error);
-        Assert.Empty(Run(folder.Write("ended.ini", $"{open}idle_transaction_timeout = 60\n")).Error);
+        Assert.Empty(Run(folder.Write("ended.ini", $"{publicConfig}idle_transaction_timeout = 60\n")).Error);
     }
 
     private static RootCommand CreateRoot() => new() { CheckCommand.Create() };

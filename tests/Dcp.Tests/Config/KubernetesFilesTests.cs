@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Dcp.Tests.Config;
 
-/// <summary>The files of packaging/kubernetes fit each other, and dcp takes its own without a word.</summary>
+/// <summary>The files of packaging/kubernetes are consistent, and dcp loads its dcp.ini without warnings.</summary>
 public sealed partial class KubernetesFilesTests
 {
     private static readonly string s_folder = Path.Combine(Conventions.Repository.Root, "packaging", "kubernetes");
@@ -21,10 +21,13 @@ public sealed partial class KubernetesFilesTests
 
         var deployment = Read("deployment.yaml");
         var ports = ContainerPortRegex().Matches(deployment).Select(port => int.Parse(port.Groups[1].Value, Invariant));
-        Assert.Equal([config.Pooler.ListenPort, Assert.Single(config.Web!.Listen).Port, config.Pooler.PeerPort], ports);
+        Assert.Equal(
+            [config.Pooler.ListenPort, Assert.Single(config.Web!.ListenAddresses).Port, config.Pooler.PeerPort],
+            ports
+        );
         Assert.Contains($"name: {config.Pooler.PeerDnsName}\n", Read("peers.yaml"), StringComparison.Ordinal);
-        var grace = int.Parse(GracePeriodRegex().Match(deployment).Groups[1].Value, Invariant);
-        Assert.True(config.Pooler.ShutdownNotice < TimeSpan.FromSeconds(grace));
+        var gracePeriodSeconds = int.Parse(GracePeriodRegex().Match(deployment).Groups[1].Value, Invariant);
+        Assert.True(config.Pooler.ShutdownNotice < TimeSpan.FromSeconds(gracePeriodSeconds));
         Assert.True(config.Secrets.Count > 0);
     }
 

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Config;
 /// <summary>Files with thousands of entries: none of them is compared with all others.</summary>
 public sealed class LargeFileTests
 {
-    private const string Head = """
+    private const string ConfigHeader = """
         [pgbouncer]
         listen_addr = *
         auth_file = users
@@ -23,20 +23,20 @@ public sealed class LargeFileTests
     [Fact]
     public void Ten_times_the_databases_and_users_take_ten_times_the_steps()
     {
-        var few = StepsFor(20);
-        Assert.InRange(StepsFor(200), 1, 11 * few);
+        var few = CountEnumeratedEntries(20);
+        Assert.InRange(CountEnumeratedEntries(200), 1, 11 * few);
     }
 
     [Fact]
-    public void Importing_ten_times_the_proxies_walks_through_them_as_often()
+    public void The_number_of_import_passes_does_not_grow_with_the_proxies()
     {
-        var few = HaproxySectionsFor(5);
-        var many = HaproxySectionsFor(50);
+        var few = ImportHaproxyProxies(5);
+        var many = ImportHaproxyProxies(50);
         Assert.Equal(few.EnumerationCount, many.EnumerationCount);
     }
 
     [Fact]
-    public void A_long_list_of_names_has_what_it_was_written_with()
+    public void A_long_name_list_contains_exactly_its_names()
     {
         NameList names = new(string.Join(", ", Enumerable.Range(0, 100).Select(number => $"admin{number}")));
         Assert.Equal(100, names.Names.Count);
@@ -48,7 +48,7 @@ public sealed class LargeFileTests
     public void Users_of_a_cluster_whose_pools_are_too_small_to_be_shared_are_reported_once()
     {
         var (config, problems) = ConfigLoader.LoadText(
-            $"{Head}[databases]\none = host=10.0.0.9\ntwo = host=10.0.0.9\n[users]\nalice = pool_size=1\n",
+            $"{ConfigHeader}[databases]\none = host=10.0.0.9\ntwo = host=10.0.0.9\n[users]\nalice = pool_size=1\n",
             "t.ini"
         );
         Assert.Null(config);
@@ -57,9 +57,9 @@ public sealed class LargeFileTests
     }
 
     /// <summary>Entries that all checks together walk over.</summary>
-    private static int StepsFor(int size)
+    private static int CountEnumeratedEntries(int size)
     {
-        StringBuilder text = new(Head);
+        StringBuilder text = new(ConfigHeader);
         text.Append("[databases]\n");
         for (var i = 0; i < size; i++)
             text.Append($"app{i} = host=10.0.0.9{(i % 2 == 0 ? $" user=user{i}" : "")}\n");
@@ -69,22 +69,22 @@ public sealed class LargeFileTests
         using TempFolder folder = new();
         folder.Write("users", "\"alice\" \"secret\"\n");
         var file = folder.Write("t.ini", text.ToString().Replace("= users", $"= {folder["users"]}"));
-        var (read, problems) = ConfigLoader.Load(file);
-        Assert.True(read is not null, string.Join('\n', problems));
+        var (loadedConfig, problems) = ConfigLoader.Load(file);
+        Assert.True(loadedConfig is not null, string.Join('\n', problems));
 
-        CountingDictionary<string, DatabaseConfig> databases = new(read.Databases);
-        CountingDictionary<string, UserConfig> users = new(read.Users);
+        CountingDictionary<string, DatabaseConfig> databases = new(loadedConfig.Databases);
+        CountingDictionary<string, UserConfig> users = new(loadedConfig.Users);
         ConfigDraft draft = new(file, new ProblemList());
-        var config = read with { Databases = databases, Users = users };
+        var config = loadedConfig with { Databases = databases, Users = users };
         GlobalChecks.Run(config, draft);
         TlsChecks.Run(config, draft);
         EntryChecks.Run(config, draft);
         FrontendChecks.Run(config, draft);
         WebChecks.Run(config, draft);
-        return databases.Steps + users.Steps;
+        return databases.EnumeratedCount + users.EnumeratedCount;
     }
 
-    private static HaproxySections HaproxySectionsFor(int proxies)
+    private static HaproxySections ImportHaproxyProxies(int proxies)
     {
         StringBuilder text = new("defaults\n  mode tcp\n");
         for (var i = 0; i < proxies; i++)
@@ -92,14 +92,14 @@ public sealed class LargeFileTests
                 $"frontend f{i}\n  bind *:{5000 + i}\n  default_backend b{i}\nbackend b{i}\n  server s 10.0.0.9:5432 check healthcheck h{i}\nhealthcheck h{i}\n  type tcp-check\n"
             );
         var sections = HaproxyFile.Read(text.ToString());
-        var (created, problems) = HaproxyImporter.Translate(
+        var (translation, problems) = HaproxyImporter.Translate(
             sections,
             text.ToString(),
             "haproxy.cfg",
             new ProblemList()
         );
-        Assert.True(created is not null, string.Join('\n', problems));
-        Assert.Equal(proxies, created.Split("[frontend ").Length - 1);
+        Assert.True(translation is not null, string.Join('\n', problems));
+        Assert.Equal(proxies, translation.Split("[frontend ").Length - 1);
         return sections;
     }
 }

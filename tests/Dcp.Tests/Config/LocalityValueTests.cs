@@ -10,7 +10,7 @@ public sealed class LocalityValueTests
     [InlineData("region=eu,zone=a", "region=us,zone=a", 2)]
     [InlineData("region=eu", "cloud=x,region=eu,zone=q", 0)]
     [InlineData("region=eu", "", 1)]
-    public void Distance_is_what_is_not_shared_from_the_widest_tier_on(string home, string other, int distance) =>
+    public void Distance_counts_the_tiers_from_the_first_mismatch_on(string home, string other, int distance) =>
         Assert.Equal(distance, Locality.Parse(home)!.DistanceTo(new Locality(other)));
 
     [Theory]
@@ -18,5 +18,5 @@ public sealed class LocalityValueTests
     [InlineData("region=")]
     [InlineData("=eu")]
     [InlineData(",")]
-    public void Other_texts_are_no_locality(string text) => Assert.Null(Locality.Parse(text));
+    public void Malformed_localities_are_rejected(string text) => Assert.Null(Locality.Parse(text));
 }

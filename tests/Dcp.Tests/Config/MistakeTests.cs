@@ -5,7 +5,7 @@ namespace Dcp.Tests.Config;
 /// <summary>Mistakes that people make in configuration files: the cause is named, and nothing worse follows.</summary>
 public sealed class MistakeTests
 {
-    private const string Comment = "a comment must be on its own line";
+    private const string InlineCommentError = "a comment must be on its own line";
 
     [Theory]
     [InlineData("[pgbouncer]\nlogfile = dcp.log ; the log", "logfile")]
@@ -35,11 +35,11 @@ public sealed class MistakeTests
                 .Problems
         );
 
-        Assert.EndsWith($"{name}: {Comment}", problem, StringComparison.Ordinal);
+        Assert.EndsWith($"{name}: {InlineCommentError}", problem, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_comment_behind_a_value_names_no_administrator_and_no_file()
+    public void A_trailing_comment_does_not_become_part_of_the_value()
     {
         var (config, _) = ConfigText.Load(
             """
@@ -67,7 +67,7 @@ public sealed class MistakeTests
         );
 
         Assert.Empty(config!.Web!.Users);
-        Assert.Contains(problems, problem => problem.Contains(Comment, StringComparison.Ordinal));
+        Assert.Contains(problems, problem => problem.Contains(InlineCommentError, StringComparison.Ordinal));
         Assert.DoesNotContain(problems, problem => problem.Contains("Ben", StringComparison.Ordinal));
     }
 

@@ -18,9 +18,9 @@ public sealed class PairReaderTests
     [InlineData("a=1 a=2", "a:1|a:2")]
     public void Pairs_are_parsed(string text, string expected)
     {
-        var pairs = PairReader.Read(text, out var wrong);
+        var pairs = PairReader.Read(text, out var error);
 
-        Assert.Null(wrong);
+        Assert.Null(error);
         Assert.Equal(expected, string.Join('|', pairs.Select(p => $"{p.Key}:{p.Value}")));
     }
 
@@ -43,9 +43,9 @@ public sealed class PairReaderTests
     [InlineData("q='it''", "the value of q has no closing single quote")]
     public void Syntax_errors_are_explained(string text, string expected)
     {
-        PairReader.Read(text, out var wrong);
+        PairReader.Read(text, out var error);
 
-        Assert.Equal(expected, wrong);
+        Assert.Equal(expected, error);
     }
 
     [Fact]
@@ -62,9 +62,9 @@ public sealed class PairReaderTests
                     pairs.Select(p => $"{p.Item1}='{p.Item2.Replace("'", "''", StringComparison.Ordinal)}'")
                 );
 
-                var read = PairReader.Read(text, out var wrong);
+                var read = PairReader.Read(text, out var error);
 
-                return wrong is null && read.Select(p => (p.Key, p.Value)).SequenceEqual(pairs);
+                return error is null && read.Select(p => (p.Key, p.Value)).SequenceEqual(pairs);
             });
     }
 }

@@ -3,17 +3,17 @@ using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Config;
 
-/// <summary>An operator takes <c>reads</c> back, and writes must stay on the primary.</summary>
+/// <summary>Writes must stay on the primary after an operator turns <c>reads</c> off.</summary>
 public sealed class ReadsOffTests
 {
-    private const string Page = "docs/read-write-splitting.md";
+    private const string PagePath = "docs/read-write-splitting.md";
 
     [Theory]
     [InlineData("reads=off")]
     [InlineData("")]
     public void The_entry_of_the_guide_keeps_writes_on_the_primary(string replacement)
     {
-        var entry = Sample.Parse(Page, Repository.Read(Page)).First().Text;
+        var entry = Sample.Parse(PagePath, Repository.Read(PagePath)).First().Text;
         Assert.Contains("reads=statement", entry, StringComparison.Ordinal);
 
         var (config, _) = ConfigText.Load(
@@ -31,10 +31,14 @@ public sealed class ReadsOffTests
     [InlineData("host=a,b reads=off flavor=cockroachdb", SessionAttrs.Any, false)]
     [InlineData("host=a reads=off", SessionAttrs.Any, false)]
     [InlineData("host=a,b", SessionAttrs.Any, false)]
-    public void Writes_stay_on_the_primary_unless_the_entry_says_otherwise(string keys, SessionAttrs attrs, bool warns)
+    public void Writes_stay_on_the_primary_unless_the_entry_says_otherwise(
+        string entryOptions,
+        SessionAttrs attrs,
+        bool warns
+    )
     {
         var (config, problems) = ConfigText.Load(
-            $"[pgbouncer]\n{ConfigText.MinimalSettings}\n[databases]\nd = user=u {keys}\n"
+            $"[pgbouncer]\n{ConfigText.MinimalSettings}\n[databases]\nd = user=u {entryOptions}\n"
         );
 
         Assert.Equal(attrs, config!.Databases["d"].SessionAttrs);

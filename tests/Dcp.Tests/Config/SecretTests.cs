@@ -5,7 +5,7 @@ namespace Dcp.Tests.Config;
 public sealed class SecretTests
 {
     /// <summary>The password "pencil" with the salt of RFC 7677's example.</summary>
-    public const string Scram =
+    public const string ScramSecretText =
         "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=";
 
     [Theory]
@@ -15,7 +15,7 @@ public sealed class SecretTests
     [InlineData("md545F2603610AF569B6155C45067268C6B", StoredSecretKind.Plain)]
     [InlineData("md545f2603610af569b6155c45067268c6", StoredSecretKind.Plain)]
     [InlineData("md5zzf2603610af569b6155c45067268c6b", StoredSecretKind.Plain)]
-    [InlineData(Scram, StoredSecretKind.ScramSha256)]
+    [InlineData(ScramSecretText, StoredSecretKind.ScramSha256)]
     [InlineData("SCRAM-SHA-256$", StoredSecretKind.Plain)]
     [InlineData("SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==", StoredSecretKind.Plain)]
     [InlineData(

@@ -39,13 +39,13 @@ public sealed class SettingsTableTests
         user- NR | verbose-
         """;
 
-    private const string Database =
+    private const string DatabaseOptions =
         "host=127.0.0.1 port=5432 dbname=app user=bob password=x pool_size=5 min_pool_size=1 "
         + "reserve_pool_size=2 pool_mode=transaction connect_query='select 1' max_db_connections=9 "
         + "max_db_client_connections=90 server_lifetime=60 query_wait_timeout=7 load_balance_hosts=disable "
         + "client_encoding=UTF8 datestyle=ISO timezone=UTC application_name=app";
 
-    private const string User =
+    private const string UserOptions =
         "pool_mode=session pool_size=4 reserve_pool_size=1 max_user_connections=8 "
         + "max_user_client_connections=80 query_timeout=3 query_wait_timeout=6 idle_transaction_timeout=5 "
         + "transaction_timeout=9 client_idle_timeout=99";
@@ -62,9 +62,9 @@ public sealed class SettingsTableTests
         var (config, problems) = ConfigText.Load(
             $"""
             [databases]
-            app = {Database}
+            app = {DatabaseOptions}
             [users]
-            alice = {User}
+            alice = {UserOptions}
             [pgbouncer]
             {ConfigText.MinimalSettings}
             {string.Join('\n', settings)}
@@ -135,7 +135,7 @@ public sealed class SettingsTableTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_default_comes_back_from_its_own_formatter(string name)
+    public void A_default_survives_formatting_and_parsing(string name)
     {
         var setting = SettingsTable.Find(name)!;
 
@@ -192,7 +192,7 @@ public sealed class SettingsTableTests
 
         Assert.Equal(outcome, change.Outcome);
         Assert.Same(PoolerSettings.Default, change.Settings);
-        Assert.Equal(outcome == SettingOutcome.Unchanged, change.Text is null);
+        Assert.Equal(outcome == SettingOutcome.Unchanged, change.Message is null);
     }
 
     [Fact]

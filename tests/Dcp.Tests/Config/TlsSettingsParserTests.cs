@@ -32,7 +32,7 @@ public sealed class TlsSettingsParserTests
     }
 
     [Fact]
-    public void The_usual_suites_are_the_systems()
+    public void The_default_suites_are_left_to_the_system()
     {
         Assert.Null(TlsSettingsParser.ParseSuites("default", null, []));
         Assert.Null(TlsSettingsParser.ParseSuites("fast", "", []));
@@ -73,7 +73,7 @@ public sealed class TlsSettingsParserTests
     }
 
     [Fact]
-    public void Openssl_reports_what_its_classes_stand_for()
+    public void Cipher_class_names_are_expanded_by_OpenSSL()
     {
         List<string> problems = [];
         var high = TlsSettingsParser.ParseSuites("HIGH:!aNULL:!SHA1", null, problems)!;

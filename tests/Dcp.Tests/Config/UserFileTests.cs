@@ -30,7 +30,7 @@ public sealed class UserFileTests
     [InlineData("ålice")]
     [InlineData("a\u202Eb")]
     [InlineData("a234567890123456789012345678901234567890123456789012345678901234")]
-    public void A_name_that_could_mean_more_than_a_name_has_no_file(string user) =>
+    public void A_user_name_that_is_unsafe_in_a_path_has_no_file(string user) =>
         Assert.Null(UserFile.Resolve(Pattern, user));
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class UserListTests
 
             "plain" "secret" and the rest is ignored "even" this
               "md5"	"md545f2603610af569b6155c45067268c6b"
-            "scram""d" "{SecretTests.Scram}"
+            "scram""d" "{SecretTests.ScramSecretText}"
             "none" ""
             "says ""hi""" "a""b; #"
             """"

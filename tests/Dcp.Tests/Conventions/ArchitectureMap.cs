@@ -7,37 +7,38 @@ namespace Dcp.Tests.Conventions;
 /// </summary>
 internal static partial class ArchitectureMap
 {
-    public const string File = "ARCHITECTURE.md";
+    public const string FileName = "ARCHITECTURE.md";
 
-    private static readonly string Text = Repository.Read(File);
+    private static readonly string Text = Repository.Read(FileName);
 
     /// <summary>Projects of src/ and the projects that each may refer to.</summary>
-    public static IReadOnlyDictionary<string, string[]> Projects { get; } = Uses("## Projects");
+    public static IReadOnlyDictionary<string, string[]> Projects { get; } = ReadDependencies("## Projects");
 
-    /// <summary>The same of tools/.</summary>
-    public static IReadOnlyDictionary<string, string[]> Tools { get; } = Uses("## Tools");
+    /// <summary>Projects of tools/ and the projects that each may refer to.</summary>
+    public static IReadOnlyDictionary<string, string[]> Tools { get; } = ReadDependencies("## Tools");
 
     /// <summary>Layers of Dcp.Server; each uses only those before it.</summary>
     public static IReadOnlyList<string> Layers { get; } =
-    [.. Table("## Layers of `Dcp.Server`").Select(row => Name(row[0]))];
+    [.. ReadTable("## Layers of `Dcp.Server`").Select(row => StripBackquotes(row[0]))];
 
     /// <summary>Folders of Dcp.Server/Session; each uses only those before it.</summary>
     public static IReadOnlyList<string> SessionFolders { get; } =
-    [.. Table("## Folders of `Session`").Select(row => Name(row[0]))];
+    [.. ReadTable("## Folders of `Session`").Select(row => StripBackquotes(row[0]))];
 
     /// <summary>The file of each step of a query; it has the name of its type.</summary>
-    public static IReadOnlyList<string> Steps { get; } = [.. Table("## A query's way").Select(row => Name(row[^1]))];
+    public static IReadOnlyList<string> QueryStepFiles { get; } =
+    [.. ReadTable("## A query's way").Select(row => StripBackquotes(row[^1]))];
 
     /// <summary>All that stands in backquotes and looks like a path or a source file.</summary>
     public static IReadOnlyList<string> Paths { get; } =
     [.. PathInBackquotesRegex().Matches(Text).Select(match => match.Groups[1].Value.TrimEnd('/')).Distinct()];
 
     /// <summary>Rows of the first table behind the heading, without its head, as trimmed cells.</summary>
-    private static IEnumerable<string[]> Table(string heading)
+    private static IEnumerable<string[]> ReadTable(string heading)
     {
         var lines = Text.Split('\n');
         var start = Array.FindIndex(lines, line => line.StartsWith(heading, StringComparison.Ordinal));
-        Assert.True(start >= 0, $"{File} has no heading '{heading}'");
+        Assert.True(start >= 0, $"{FileName} has no heading '{heading}'");
         return lines[start..]
             .SkipWhile(line => !line.StartsWith('|'))
             .TakeWhile(line => line.StartsWith('|'))
@@ -45,15 +46,15 @@ internal static partial class ArchitectureMap
             .Select(line => line.Split('|')[1..^1].Select(cell => cell.Trim()).ToArray());
     }
 
-    private static Dictionary<string, string[]> Uses(string heading) =>
-        Table(heading).ToDictionary(row => Name(row[0]), row => GetUses(row[^1]));
+    private static Dictionary<string, string[]> ReadDependencies(string heading) =>
+        ReadTable(heading).ToDictionary(row => StripBackquotes(row[0]), row => ParseDependencies(row[^1]));
 
-    private static string Name(string cell) => cell.Trim('`');
+    private static string StripBackquotes(string cell) => cell.Trim('`');
 
-    private static string[] GetUses(string cell) =>
+    private static string[] ParseDependencies(string cell) =>
         cell == "nothing"
             ? []
-            : [.. cell.Split(',', StringSplitOptions.TrimEntries).Select(name => $"Dcp.{Name(name)}")];
+            : [.. cell.Split(',', StringSplitOptions.TrimEntries).Select(name => $"Dcp.{StripBackquotes(name)}")];
 
     [GeneratedRegex(@"`((?:[\w.-]+/)+[\w.-]*|[\w.-]+\.cs)`")]
     private static partial Regex PathInBackquotesRegex();

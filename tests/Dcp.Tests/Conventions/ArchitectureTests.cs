@@ -8,7 +8,7 @@ public sealed class ArchitectureTests
         Repository.AssertNone(
             from path in ArchitectureMap.Paths
             where !Repository.Files.Any(file => file == path || file.StartsWith(path + "/", StringComparison.Ordinal))
-            select $"{ArchitectureMap.File} names {path}, which does not exist"
+            select $"{ArchitectureMap.FileName} names {path}, which does not exist"
         );
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ArchitectureTests
     {
         var types = typeof(Server.Session.ClientLoop).Assembly.GetTypes();
         var steps = ArchitectureMap
-            .Steps.Select(path =>
+            .QueryStepFiles.Select(path =>
                 types.Single(type => !type.IsNested && type.Name == Path.GetFileNameWithoutExtension(path))
             )
             .ToArray();
@@ -44,7 +44,7 @@ public sealed class ArchitectureTests
         Repository.AssertNone(
             from step in steps.Index().Skip(1)
             where !steps[..step.Index].SelectMany(CallGraph.GetCalledTypes).Contains(step.Item)
-            select $"{ArchitectureMap.File}: no step before {step.Index + 1} calls {step.Item.Name}"
+            select $"{ArchitectureMap.FileName}: no step before {step.Index + 1} calls {step.Item.Name}"
         );
     }
 

@@ -14,7 +14,7 @@ internal static class CallGraph
         | BindingFlags.Static
         | BindingFlags.DeclaredOnly;
 
-    private static readonly Dictionary<short, OpCode> s_codes = typeof(OpCodes)
+    private static readonly Dictionary<short, OpCode> s_opCodes = typeof(OpCodes)
         .GetFields()
         .Select(field => (OpCode)field.GetValue(null)!)
         .ToDictionary(code => code.Value);
@@ -38,7 +38,7 @@ internal static class CallGraph
             yield break;
         for (var position = 0; position < body.Length; )
         {
-            var code = s_codes[body[position] == 0xFE ? (short)(0xFE00 | body[position + 1]) : body[position]];
+            var code = s_opCodes[body[position] == 0xFE ? (short)(0xFE00 | body[position + 1]) : body[position]];
             position += code.Size;
             if (code.OperandType is OperandType.InlineMethod or OperandType.InlineType)
             {

@@ -18,17 +18,17 @@ internal static class Declarations
         Function,
     }
 
-    /// <summary>By full name. A type counts with all its parts and with the types inside.</summary>
-    public static IReadOnlyDictionary<string, int> Types { get; } =
+    /// <summary>Line counts by full type name. A type counts with all its parts and with the types inside.</summary>
+    public static IReadOnlyDictionary<string, int> TypeLineCounts { get; } =
         GroupByName(Kind.Type).ToDictionary(type => type.Key, type => type.Sum(part => part.Lines));
 
-    /// <summary>By full name. Of several with one name, the longest counts.</summary>
-    public static IReadOnlyDictionary<string, int> Functions { get; } =
+    /// <summary>Line counts by full function name. Among overloads, the longest counts.</summary>
+    public static IReadOnlyDictionary<string, int> FunctionLineCounts { get; } =
         GroupByName(Kind.Function).ToDictionary(function => function.Key, function => function.Max(one => one.Lines));
 
     /// <summary>The types of each file, without those inside of others, by the file's path.</summary>
-    public static ILookup<string, string> Files { get; } =
-        s_all.Where(one => one.IsOuter).ToLookup(one => one.Path, one => one.Name.Split('.')[^1]);
+    public static ILookup<string, string> TypesByFile { get; } =
+        s_all.Where(one => one.IsTopLevelType).ToLookup(one => one.Path, one => one.Name.Split('.')[^1]);
 
     private static IEnumerable<IGrouping<string, Declaration>> GroupByName(Kind kind) =>
         s_all.Where(one => one.Kind == kind).GroupBy(one => one.Name);
@@ -76,5 +76,5 @@ internal static class Declarations
             _ => null,
         };
 
-    private sealed record Declaration(string Path, string Name, Kind Kind, int Lines, bool IsOuter);
+    private sealed record Declaration(string Path, string Name, Kind Kind, int Lines, bool IsTopLevelType);
 }

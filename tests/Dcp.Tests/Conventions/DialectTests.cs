@@ -6,7 +6,7 @@ namespace Dcp.Tests.Conventions;
 public sealed partial class DialectTests
 {
     /// <summary>The files that define the dialects, select one by flavor or login, or log that choice.</summary>
-    private static readonly string[] s_selectors =
+    private static readonly string[] s_allowedFiles =
     [
         "Dialect.cs",
         "CockroachDefaults.cs",
@@ -21,15 +21,15 @@ public sealed partial class DialectTests
     ];
 
     [Fact]
-    public void Only_detection_tests_for_a_product() =>
+    public void Only_dialect_selection_checks_for_a_specific_database() =>
         Repository.AssertNone(
             Repository
                 .Sources.Where(source => source.Path.StartsWith("src/", StringComparison.Ordinal))
-                .Where(source => !s_selectors.Contains(Path.GetFileName(source.Path)))
-                .SelectMany(source => source.Find(ProductTest()))
+                .Where(source => !s_allowedFiles.Contains(Path.GetFileName(source.Path)))
+                .SelectMany(source => source.Find(ProductCheckRegex()))
                 .Select(found => $"{found}: use a property of Dialect instead")
         );
 
     [GeneratedRegex(@"\b(Flavor|Dialect)\.(CockroachDb|PostgreSql)\b|[iI]sCockroach")]
-    private static partial Regex ProductTest();
+    private static partial Regex ProductCheckRegex();
 }

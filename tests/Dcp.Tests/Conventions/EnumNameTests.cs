@@ -22,8 +22,8 @@ public sealed class EnumNameTests
         "Define",
     ];
 
-    /// <summary>Their texts are for developers, or are only compared in memory.</summary>
-    private static readonly Type[] s_exempt = [typeof(Secret), typeof(ServerLists), typeof(ServerTls)];
+    /// <summary>Types whose texts are for developers, or are only compared in memory.</summary>
+    private static readonly Type[] s_exemptTypes = [typeof(Secret), typeof(ServerLists), typeof(ServerTls)];
 
     [Fact]
     public void The_name_of_an_enum_member_never_becomes_text() =>
@@ -31,7 +31,7 @@ public sealed class EnumNameTests
             from file in Directory.GetFiles(AppContext.BaseDirectory, "?cp*.dll")
             let assembly = Assembly.LoadFrom(file)
             where assembly != typeof(EnumNameTests).Assembly
-            from type in assembly.GetTypes().Except(s_exempt)
+            from type in assembly.GetTypes().Except(s_exemptTypes)
             from method in CallGraph.MethodsOf(type)
             where !method.IsDefined(typeof(CompilerGeneratedAttribute)) || method.Name != "PrintMembers"
             from formatted in FormattedTypes(method).Select(used => Nullable.GetUnderlyingType(used) ?? used).Distinct()

@@ -13,10 +13,10 @@ internal static class GeneratedPart
         lock (s_lock)
         {
             var text = Repository.Read(page);
-            var start = $"<!-- {part} -->\n";
-            var from = text.IndexOf(start, StringComparison.Ordinal) + start.Length;
+            var startMarker = $"<!-- {part} -->\n";
+            var from = text.IndexOf(startMarker, StringComparison.Ordinal) + startMarker.Length;
             var to = text.IndexOf($"<!-- end of {part} -->", StringComparison.Ordinal);
-            Assert.True(from >= start.Length && to >= from, $"{page} has no place for {part}");
+            Assert.True(from >= startMarker.Length && to >= from, $"{page} has no place for {part}");
             if (Environment.GetEnvironmentVariable("DCP_WRITE_DOCS") == "1")
                 File.WriteAllText(Repository.GetPath(page), text[..from] + expected + text[to..]);
             else

@@ -13,7 +13,7 @@ namespace Dcp.Tests.Conventions;
 [Trait("Category", "Release")]
 public sealed partial class HotMethodsTests
 {
-    private const BindingFlags Declared =
+    private const BindingFlags DeclaredMembers =
         BindingFlags.DeclaredOnly
         | BindingFlags.Public
         | BindingFlags.NonPublic
@@ -27,7 +27,7 @@ public sealed partial class HotMethodsTests
         var methods = (
             from assembly in assemblies
             from type in assembly.GetTypes()
-            from method in type.GetMembers(Declared).OfType<MethodBase>()
+            from method in type.GetMembers(DeclaredMembers).OfType<MethodBase>()
             select Normalize($"{assembly.GetName().Name}.{type.FullName}__{method.Name}")
         ).ToHashSet();
 
@@ -39,14 +39,14 @@ public sealed partial class HotMethodsTests
         );
     }
 
-    /// <summary>Without the numbers that the compiler gives to what it makes itself, and to overloads.</summary>
-    private static string Normalize(string name) => NumberRegex().Replace(MarkRegex().Replace(name, "_"), "");
+    /// <summary>Removes the numbers that the compiler appends to generated members and overloads.</summary>
+    private static string Normalize(string name) => NumberRegex().Replace(PunctuationRegex().Replace(name, "_"), "");
 
     [GeneratedRegex("<.*>")]
     private static partial Regex TypeArgumentsRegex();
 
     [GeneratedRegex("[^A-Za-z0-9_]")]
-    private static partial Regex MarkRegex();
+    private static partial Regex PunctuationRegex();
 
     [GeneratedRegex("_+[0-9]+(?=_|$)")]
     private static partial Regex NumberRegex();

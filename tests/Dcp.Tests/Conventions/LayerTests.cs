@@ -5,8 +5,8 @@ namespace Dcp.Tests.Conventions;
 /// <summary>The layers of Dcp.Server (its directories) stand in an order; each uses only those before it.</summary>
 public sealed partial class LayerTests
 {
-    private const string Server = "src/Dcp.Server/";
-    private const string Session = Server + "Session/";
+    private const string ServerPath = "src/Dcp.Server/";
+    private const string SessionPath = ServerPath + "Session/";
 
     [Fact]
     public void Layers_use_only_the_layers_before_them() =>
@@ -36,8 +36,8 @@ public sealed partial class LayerTests
     {
         var sources = (
             from source in Repository.Sources
-            where source.Path.StartsWith(Session, StringComparison.Ordinal)
-            let path = source.Path[Session.Length..].Split('/')
+            where source.Path.StartsWith(SessionPath, StringComparison.Ordinal)
+            let path = source.Path[SessionPath.Length..].Split('/')
             where path.Length > 1
             select (Source: source, Folder: path[0])
         ).ToArray();
@@ -45,13 +45,13 @@ public sealed partial class LayerTests
         Assert.Equal(order.Order(), sources.Select(file => file.Folder).Distinct().Order());
         var folderOf = sources
             .SelectMany(file =>
-                Declaration().Matches(file.Source.Code).Select(type => (type.Groups[1].Value, file.Folder))
+                DeclarationRegex().Matches(file.Source.Code).Select(type => (type.Groups[1].Value, file.Folder))
             )
             .Distinct()
             .ToDictionary();
         Repository.AssertNone(
             from file in sources
-            from Match name in TypeName().Matches(file.Source.Code)
+            from Match name in TypeNameRegex().Matches(file.Source.Code)
             where folderOf.TryGetValue(name.Value, out var folder) && order.IndexOf(folder) > order.IndexOf(file.Folder)
             select $"{file.Source.Path}:{file.Source.GetLine(name.Index)} uses {name.Value}, which comes after its folder"
         );
@@ -61,8 +61,8 @@ public sealed partial class LayerTests
     public void Features_see_a_client_s_input_only_as_a_request() =>
         Repository.AssertNone(
             from source in Repository.Sources
-            where Feature().IsMatch(source.Path)
-            from Match use in ClientInput().Matches(source.Code)
+            where FeaturePathRegex().IsMatch(source.Path)
+            from Match use in ClientInputRegex().Matches(source.Code)
             select $"{source.Path}:{source.GetLine(use.Index)}: use ClientSession.PeekRequest"
         );
 
@@ -70,27 +70,27 @@ public sealed partial class LayerTests
         @"^internal (?:\w+ )*?(?:class|struct|enum|interface|record(?: struct)?) (\w+)",
         RegexOptions.Multiline
     )]
-    private static partial Regex Declaration();
+    private static partial Regex DeclarationRegex();
 
     /// <summary>A name that is neither a member access nor a property in a pattern.</summary>
     [GeneratedRegex(@"(?<![\w.])[A-Z]\w+\b(?!:)")]
-    private static partial Regex TypeName();
+    private static partial Regex TypeNameRegex();
 
     [GeneratedRegex("/Session/(State|Prepared|Retry|ReadRouting|Notifications|Limits|Timing)/|/BackendPidRewriter")]
-    private static partial Regex Feature();
+    private static partial Regex FeaturePathRegex();
 
     [GeneratedRegex(@"(session\.Connection|client)\.(Input|Consume|PrependInput)\b")]
-    private static partial Regex ClientInput();
+    private static partial Regex ClientInputRegex();
 
     private static bool IsWithin(string inner, string outer) =>
         (inner + '.').StartsWith(outer + '.', StringComparison.Ordinal);
 
     private static IEnumerable<SourceFile> ServerSources() =>
-        Repository.Sources.Where(source => source.Path.StartsWith(Server, StringComparison.Ordinal));
+        Repository.Sources.Where(source => source.Path.StartsWith(ServerPath, StringComparison.Ordinal));
 
     private static string GetLayer(SourceFile source)
     {
-        var inside = source.Path[Server.Length..];
+        var inside = source.Path[ServerPath.Length..];
         var slash = inside.IndexOf('/', StringComparison.Ordinal);
         return slash < 0 ? "" : inside[..slash];
     }

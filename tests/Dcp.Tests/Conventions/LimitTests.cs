@@ -31,11 +31,11 @@ public sealed partial class LimitTests
     /// <summary>Value of the constant; times are in seconds.</summary>
     private static long? GetValue(string name)
     {
-        const BindingFlags all = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+        const BindingFlags staticFields = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
         var parts = name.Split('.');
         var values = s_types
             .Where(type => type.Name == parts[0])
-            .Select(type => type.GetField(parts[1], all)?.GetValue(null));
+            .Select(type => type.GetField(parts[1], staticFields)?.GetValue(null));
         return values.OfType<object>().SingleOrDefault() switch
         {
             TimeSpan time => (long)time.TotalSeconds,

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Conventions;
 /// <summary>Links between pages lead somewhere, and every guide is found from the README in two clicks.</summary>
 public sealed partial class LinkTests
 {
-    private const string Index = "docs/README.md";
+    private const string IndexPage = "docs/README.md";
 
     private static readonly string[] s_pages =
     [
@@ -27,10 +27,10 @@ public sealed partial class LinkTests
     [Fact]
     public void Every_guide_is_in_the_index_and_the_index_in_the_readme()
     {
-        Assert.Contains(Index, GetLinks("README.md"));
-        string[] linked = [.. GetLinks(Index).Select(link => Resolve(Index, link))];
+        Assert.Contains(IndexPage, GetLinks("README.md"));
+        string[] linked = [.. GetLinks(IndexPage).Select(link => Resolve(IndexPage, link))];
         Repository.AssertNone(
-            s_pages.Where(page => Path.GetDirectoryName(page) == "docs" && page != Index).Except(linked)
+            s_pages.Where(page => Path.GetDirectoryName(page) == "docs" && page != IndexPage).Except(linked)
         );
     }
 
@@ -40,13 +40,13 @@ public sealed partial class LinkTests
             .Select(match => match.Groups[1].Value)
             .Where(link => !link.Contains("://", StringComparison.Ordinal));
 
-    // As GitHub makes them: lower case, blanks to hyphens, everything else but letters, digits, hyphens and underscores
-    // left out.
+    // Builds anchors as GitHub does: lower case, blanks to hyphens, everything else but letters, digits, hyphens and
+    // underscores left out.
     private static IEnumerable<string> GetHeadings(string page) =>
         HeadingRegex()
             .Matches(WithoutCode(page))
             .Select(match =>
-                NotOfAnAnchorRegex().Replace(match.Groups[1].Value.ToLowerInvariant(), "").Replace(' ', '-')
+                NonAnchorCharRegex().Replace(match.Groups[1].Value.ToLowerInvariant(), "").Replace(' ', '-')
             )
             .Concat(AnchorRegex().Matches(Repository.Read(page)).Select(match => match.Groups[1].Value));
 
@@ -68,7 +68,7 @@ public sealed partial class LinkTests
     private static partial Regex AnchorRegex();
 
     [GeneratedRegex(@"[^\w\- ]")]
-    private static partial Regex NotOfAnAnchorRegex();
+    private static partial Regex NonAnchorCharRegex();
 
     [GeneratedRegex(@"^```.*?^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex CodeRegex();

@@ -10,7 +10,7 @@ namespace Dcp.Tests.Conventions;
 /// </summary>
 public sealed partial class MessageTests
 {
-    private const string Page = "docs/messages.md";
+    private const string PagePath = "docs/messages.md";
 
     /// <summary>Errors that never leave dcp.</summary>
     private static readonly string[] s_internalErrors = ["not in sync", "the session may have temporary tables"];
@@ -22,13 +22,16 @@ public sealed partial class MessageTests
             source.Path.StartsWith("src/Dcp.Server/", StringComparison.Ordinal)
             || source.Path.StartsWith("src/Dcp.Wire/Authentication/", StringComparison.Ordinal)
         where !source.Path.Contains("/Admin/", StringComparison.Ordinal)
-        select (source.Path, CloseReasonRegex().Replace(BrokenRegex().Replace(source.Text, ""), InlineCloseReason)),
+        select (
+            source.Path,
+            CloseReasonRegex().Replace(LiteralJoinRegex().Replace(source.Text, ""), InlineCloseReason)
+        ),
     ];
 
     private static readonly (string Text, string States)[] s_rows =
     [
-        .. from Match row in RowRegex().Matches(Repository.Read(Page))
-        from Match text in TypedRegex().Matches(row.Groups[1].Value)
+        .. from Match row in RowRegex().Matches(Repository.Read(PagePath))
+        from Match text in BackquotedRegex().Matches(row.Groups[1].Value)
         select (text.Groups[1].Value, row.Groups[2].Value),
     ];
 
@@ -39,7 +42,7 @@ public sealed partial class MessageTests
             from message in GetMessages(source.Text)
             where !s_internalErrors.Contains(message.Text) && !message.Text.Contains('{')
             where !s_rows.Any(row => row.Text == message.Text && row.States.Contains(message.State))
-            select $"{source.Source}: {Page} lacks `{message.Text}` with {message.State}, its cause and what to do"
+            select $"{source.Source}: {PagePath} lacks `{message.Text}` with {message.State}, its cause and what to do"
         );
 
     [Fact]
@@ -50,7 +53,7 @@ public sealed partial class MessageTests
             from row in s_rows
             let parts = row.Text.Split('…').Select(part => part.Trim(' ', '"', ':')).ToArray()
             where !sources.Any(source => parts.All(part => source.Contains(part, StringComparison.Ordinal)))
-            select $"{Page}: {row.Text}"
+            select $"{PagePath}: {row.Text}"
         );
     }
 
@@ -89,7 +92,7 @@ public sealed partial class MessageTests
         PlaceholderRegex().Replace(literal, "…").Replace("\\\"", "\"", StringComparison.Ordinal);
 
     [GeneratedRegex(@"""\s*\+\s*\$?""")]
-    private static partial Regex BrokenRegex();
+    private static partial Regex LiteralJoinRegex();
 
     [GeneratedRegex(@"(?:SqlState\.(?<state>\w+)|(?<state>""[0-9][0-9A-Z]{4}"")),\s*\$?""(?<text>(?:[^""\\]|\\.)+)""")]
     private static partial Regex StateFirstRegex();
@@ -113,5 +116,5 @@ public sealed partial class MessageTests
     private static partial Regex RowRegex();
 
     [GeneratedRegex("`([^`]+)`")]
-    private static partial Regex TypedRegex();
+    private static partial Regex BackquotedRegex();
 }

@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Dcp.Tests.Conventions;
 
-/// <summary>Files speak of dcp, not of the machine that they were written on.</summary>
+/// <summary>Files must not depend on the machine that they were written on.</summary>
 public sealed partial class PortabilityTests
 {
-    private static readonly string[] TextKinds =
+    private static readonly string[] s_textExtensions =
     [
         ".cs",
         ".md",
@@ -28,7 +28,7 @@ public sealed partial class PortabilityTests
     /// <summary>
     /// Hosts that a file may name in an address: documentation, and what stands for this machine or for none.
     /// </summary>
-    private static readonly string[] Hosts =
+    private static readonly string[] s_allowedHosts =
     [
         "127.0.0.1",
         "localhost",
@@ -64,7 +64,7 @@ public sealed partial class PortabilityTests
 
     [Fact]
     public void No_address_leads_to_an_unknown_host() =>
-        Repository.AssertNone(Find(AddressRegex(), match => !Hosts.Contains(match.Groups[1].Value)));
+        Repository.AssertNone(Find(AddressRegex(), match => !s_allowedHosts.Contains(match.Groups[1].Value)));
 
     [Fact]
     public void No_package_source_is_prescribed() =>
@@ -76,7 +76,7 @@ public sealed partial class PortabilityTests
 
     private static IEnumerable<string> Find(Regex pattern, Func<Match, bool> isViolation) =>
         from file in Repository.Files
-        where TextKinds.Contains(Path.GetExtension(file))
+        where s_textExtensions.Contains(Path.GetExtension(file))
         let text = Repository.Read(file)
         from Match match in pattern.Matches(text)
         where isViolation(match)

@@ -5,24 +5,24 @@ using System.Reflection.PortableExecutable;
 namespace Dcp.Tests.Conventions;
 
 /// <summary>
-/// src/Dcp/profile.mibc tells the native compiler how often each branch of a busy method runs. It passes over methods
-/// that no longer exist, and the program gets slower without a word.
+/// src/Dcp/profile.mibc tells the native compiler how often each branch of a busy method runs. The compiler silently
+/// ignores methods that no longer exist, and the program gets slower.
 /// </summary>
 public sealed class ProfileTests
 {
     /// <summary>The file cannot be edited, so a few renamed methods must not be a reason to make it again.</summary>
     private const double MinKnownShare = 0.8;
 
-    private static readonly string s_profile = Repository.GetPath("src/Dcp/profile.mibc");
+    private static readonly string s_profilePath = Repository.GetPath("src/Dcp/profile.mibc");
 
     /// <summary>If <c>DCP_PROFILE</c> names a file of counts, makes the profile first: see bench/profile.</summary>
     [Fact]
     public void Most_methods_of_the_profile_exist()
     {
-        if (Environment.GetEnvironmentVariable("DCP_PROFILE") is { } counts)
-            ProfileWriter.Write(counts, s_profile);
+        if (Environment.GetEnvironmentVariable("DCP_PROFILE") is { } countsFile)
+            ProfileWriter.Write(countsFile, s_profilePath);
         var known = ProfileWriter.Methods.Select(ProfileWriter.GetName).ToHashSet();
-        var names = Names();
+        var names = ReadProfiledMethodNames();
         var missing = names.Where(name => !known.Contains(name)).ToArray();
         Assert.NotEmpty(names);
         Assert.True(
@@ -31,9 +31,9 @@ public sealed class ProfileTests
         );
     }
 
-    private static string[] Names()
+    private static string[] ReadProfiledMethodNames()
     {
-        using var archive = ZipFile.OpenRead(s_profile);
+        using var archive = ZipFile.OpenRead(s_profilePath);
         using var content = archive.Entries.Single().Open();
         using MemoryStream copy = new();
         content.CopyTo(copy);

@@ -18,7 +18,7 @@ internal static class ProfileWriter
     /// <summary>A method is busy if one of its branches has run so often.</summary>
     private const uint HotThreshold = 2000;
 
-    private const BindingFlags Declared =
+    private const BindingFlags DeclaredMembers =
         BindingFlags.DeclaredOnly
         | BindingFlags.Public
         | BindingFlags.NonPublic
@@ -32,21 +32,21 @@ internal static class ProfileWriter
             [typeof(Reactor).Assembly, typeof(MessageScanner).Assembly, typeof(Product).Assembly]
         from type in assembly.GetTypes()
         where !type.ContainsGenericParameters
-        from method in type.GetMembers(Declared).OfType<MethodBase>()
+        from method in type.GetMembers(DeclaredMembers).OfType<MethodBase>()
         where !method.ContainsGenericParameters
         select method,
     ];
 
     public static string GetName(MethodBase method) => $"{method.DeclaringType!.FullName}.{method.Name}";
 
-    public static void Write(string counts, string profile)
+    public static void Write(string countsFile, string profileFile)
     {
         var known = Methods.ToLookup(GetName);
         AssemblyName name = new("profile");
         PersistedAssemblyBuilder assembly = new(name, typeof(object).Assembly);
         var module = assembly.DefineDynamicModule(name.Name!);
         var all = Define(module, "AssemblyDictionary");
-        foreach (var (index, counted) in Read(counts).Index())
+        foreach (var (index, counted) in Read(countsFile).Index())
         {
             // The runtime cannot write the token of a constructor.
             if (counted.Find(known) is not MethodInfo method)
@@ -61,9 +61,11 @@ internal static class ProfileWriter
 
         all.GetILGenerator().Emit(OpCodes.Ret);
         module.CreateGlobalFunctions();
-        File.Delete(profile);
-        using var archive = ZipFile.Open(profile, ZipArchiveMode.Create);
-        using var entry = archive.CreateEntry($"{Path.GetFileName(profile)}.dll", CompressionLevel.SmallestSize).Open();
+        File.Delete(profileFile);
+        using var archive = ZipFile.Open(profileFile, ZipArchiveMode.Create);
+        using var entry = archive
+            .CreateEntry($"{Path.GetFileName(profileFile)}.dll", CompressionLevel.SmallestSize)
+            .Open();
         using MemoryStream content = new();
         assembly.Save(content);
         entry.Write(content.ToArray());
@@ -86,10 +88,10 @@ internal static class ProfileWriter
             for (i += 3; lines[i].StartsWith("Schema", StringComparison.Ordinal); i++)
             {
                 var words = lines[i].Split(' ');
-                var (kind, offset, other) = (Number(words[2]), Number(words[4]), Number(words[8]));
-                var values = Number(words[6]);
+                var (kind, offset, other) = (ParseNumber(words[2]), ParseNumber(words[4]), ParseNumber(words[8]));
+                var values = ParseNumber(words[6]);
                 if (kind is CountedBranch.BlockKind or CountedBranch.EdgeKind && values == 1)
-                    branches.Add(new CountedBranch(kind, offset, other, Number(lines[i + 1])));
+                    branches.Add(new CountedBranch(kind, offset, other, ParseNumber(lines[i + 1])));
                 i += (int)values;
             }
 
@@ -99,12 +101,12 @@ internal static class ProfileWriter
         }
     }
 
-    private static uint Number(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
+    private static uint ParseNumber(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
 }
 
 /// <summary>The counts of one method.</summary>
-/// <param name="Size">The length of its instructions in bytes, which tells overloads apart.</param>
-internal sealed record CountedMethod(string Name, int Size, IReadOnlyList<CountedBranch> Branches)
+/// <param name="IlSize">The length of its instructions in bytes, which tells overloads apart.</param>
+internal sealed record CountedMethod(string Name, int IlSize, IReadOnlyList<CountedBranch> Branches)
 {
     /// <summary>All parts of a record follow: offset, kind, number of values, target.</summary>
     private const int AllPartsMask = 0xF;
@@ -114,7 +116,7 @@ internal sealed record CountedMethod(string Name, int Size, IReadOnlyList<Counte
         MethodBase[] named = [.. known[Name]];
         return named.Length == 1
             ? named[0]
-            : named.SingleOrDefault(method => method.GetMethodBody()?.GetILAsByteArray()?.Length == Size);
+            : named.SingleOrDefault(method => method.GetMethodBody()?.GetILAsByteArray()?.Length == IlSize);
     }
 
     /// <summary>Writes the counts in the form that the compiler reads.</summary>
@@ -124,7 +126,7 @@ internal sealed record CountedMethod(string Name, int Size, IReadOnlyList<Counte
         code.Emit(OpCodes.Ldstr, "InstrumentationDataStart");
         foreach (var branch in Branches)
         {
-            foreach (var part in (uint[])[AllPartsMask, branch.Offset, branch.Kind, 1, branch.Other, branch.Count])
+            foreach (var part in (uint[])[AllPartsMask, branch.Offset, branch.Kind, 1, branch.Target, branch.Count])
                 code.Emit(OpCodes.Ldc_I4, (int)part);
         }
 
@@ -137,8 +139,8 @@ internal sealed record CountedMethod(string Name, int Size, IReadOnlyList<Counte
 /// <summary>The number of times that a branch or a block of instructions has run.</summary>
 /// <param name="Kind">The compiler's number for the kind of count.</param>
 /// <param name="Offset">The beginning, in bytes from the method's first instruction.</param>
-/// <param name="Other">The branch's target.</param>
-internal readonly record struct CountedBranch(uint Kind, uint Offset, uint Other, uint Count)
+/// <param name="Target">The branch's target.</param>
+internal readonly record struct CountedBranch(uint Kind, uint Offset, uint Target, uint Count)
 {
     public const uint BlockKind = 0x41;
     public const uint EdgeKind = 0x181;

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Conventions;
 /// </summary>
 internal static class Repository
 {
-    private static readonly string[] BuiltDirectories =
+    private static readonly string[] s_outputDirectories =
     [
         "bin",
         "obj",
@@ -77,7 +77,7 @@ internal static class Repository
         Directory
             .EnumerateFiles(Root, "*", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(Root, file))
-            .Where(file => !file.Split('/').SkipLast(1).Intersect(BuiltDirectories).Any());
+            .Where(file => !file.Split('/').SkipLast(1).Intersect(s_outputDirectories).Any());
 
     private static string FindRoot()
     {

@@ -27,10 +27,11 @@ public sealed class SampleTests
                 .Select(sample => $"{sample.Location}: the fence names none of {string.Join(", ", s_languages)}")
         );
 
-    /// <summary>In a file it would be part of the value, and where a shell allows it, it is often pasted into one that
-    /// does not.</summary>
+    /// <summary>
+    /// In a file, a trailing comment would be part of the value, and not every interactive shell accepts one.
+    /// </summary>
     [Fact]
-    public void No_remark_stands_behind_a_value_or_a_command() =>
+    public void No_sample_has_a_trailing_comment() =>
         Repository.AssertNone(
             from sample in s_samples
             let remark = sample.Language switch

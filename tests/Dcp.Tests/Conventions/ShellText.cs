@@ -27,7 +27,7 @@ internal static class ShellText
     private static IEnumerable<string?> Tokens(string text)
     {
         StringBuilder word = new();
-        var isWord = false;
+        var isInWord = false;
         for (var i = 0; i <= text.Length; i++)
         {
             var next = i < text.Length ? text[i] : '\n';
@@ -35,38 +35,38 @@ internal static class ShellText
             {
                 var end = text.IndexOf(next, i + 1);
                 word.Append(text, i + 1, end - i - 1);
-                (isWord, i) = (true, end);
+                (isInWord, i) = (true, end);
                 continue;
             }
 
             if (!char.IsWhiteSpace(next) && next is not ('&' or '|' or ';' or '(' or ')' or '>' or '<' or '#'))
             {
                 word.Append(next);
-                isWord = true;
+                isInWord = true;
                 continue;
             }
 
-            if (next == '#' && isWord)
+            if (next == '#' && isInWord)
             {
                 word.Append(next);
                 continue;
             }
 
-            if (isWord && next is not ('>' or '<'))
+            if (isInWord && next is not ('>' or '<'))
                 yield return word.ToString();
             word.Clear();
-            isWord = false;
+            isInWord = false;
             if (next == '#')
                 i = text.IndexOf('\n', i) is >= 0 and var comment ? comment : text.Length;
             else if (next is '>' or '<')
-                i = EndOfTarget(text, i);
+                i = FindRedirectionEnd(text, i);
             if (next is not ('>' or '<' or ' ' or '\t'))
                 yield return null;
         }
     }
 
     /// <summary>The last character of a redirection, as <c>&gt;&gt; file</c> or <c>2&gt;&amp;1</c>.</summary>
-    private static int EndOfTarget(string text, int position)
+    private static int FindRedirectionEnd(string text, int position)
     {
         while (position + 1 < text.Length && text[position + 1] is '>' or '<' or '&' or ' ')
             position++;

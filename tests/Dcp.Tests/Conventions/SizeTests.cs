@@ -58,23 +58,25 @@ public sealed class SizeTests
 
     [Fact]
     public void No_type_is_long() =>
-        Repository.AssertNone(FindViolations(Declarations.Types, MaxTypeLines, s_longTypes));
+        Repository.AssertNone(FindViolations(Declarations.TypeLineCounts, MaxTypeLines, s_longTypes));
 
     [Fact]
     public void No_function_is_long() =>
-        Repository.AssertNone(FindViolations(Declarations.Functions, MaxFunctionLines, s_longFunctions));
+        Repository.AssertNone(FindViolations(Declarations.FunctionLineCounts, MaxFunctionLines, s_longFunctions));
 
     /// <summary>Small types that belong together may share a file.</summary>
     [Fact]
     public void A_file_has_the_name_of_its_type() =>
         Repository.AssertNone(
-            from file in Declarations.Files
+            from file in Declarations.TypesByFile
             let types = file.Distinct().ToArray()
             where types.Length == 1 && types[0] != Path.GetFileName(file.Key).Split('.')[0]
             select $"{file.Key} has {types[0]}"
         );
 
-    /// <summary>One that is as long as that cannot be broken: a link, a pattern.</summary>
+    /// <summary>
+    /// Returns the longest word's length. A line with a very long word, such as a link, cannot be wrapped.
+    /// </summary>
     private static int GetMaxWordLength(string line) => line.Split(' ').Max(word => word.Length);
 
     private static IEnumerable<string> FindViolations(
@@ -84,9 +86,9 @@ public sealed class SizeTests
     ) =>
         [
             .. from one in sizes
-            let own = exceptions.GetValueOrDefault(one.Key, limit)
-            where one.Value > own
-            select $"{one.Key} has {one.Value} lines, more than {own}",
+            let ownLimit = exceptions.GetValueOrDefault(one.Key, limit)
+            where one.Value > ownLimit
+            select $"{one.Key} has {one.Value} lines, more than {ownLimit}",
             .. from one in exceptions
             let size = sizes.GetValueOrDefault(one.Key)
             where size > limit && size + Slack < one.Value

@@ -11,7 +11,7 @@ internal sealed partial class SourceFile(string path, string text)
 
     /// <summary>Comments and literals are blanked; line breaks stay, so that line numbers hold.</summary>
     public string Code { get; } =
-        CommentsAndLiteralsRegex().Replace(text, match => LineBreaksRegex().Replace(match.Value, " "));
+        CommentsAndLiteralsRegex().Replace(text, match => LineContentRegex().Replace(match.Value, " "));
 
     public int LineCount => Text.Count(c => c == '\n');
 
@@ -33,5 +33,5 @@ internal sealed partial class SourceFile(string path, string text)
     private static partial Regex CommentsAndLiteralsRegex();
 
     [GeneratedRegex(@"[^\n]+")]
-    private static partial Regex LineBreaksRegex();
+    private static partial Regex LineContentRegex();
 }

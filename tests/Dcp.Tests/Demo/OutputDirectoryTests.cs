@@ -9,63 +9,63 @@ public sealed class OutputDirectoryTests : IDisposable
 {
     private readonly string _parent = Directory.CreateTempSubdirectory("dcp-out-").FullName;
 
-    private string Out => Path.Combine(_parent, "demo");
+    private string OutputPath => Path.Combine(_parent, "demo");
 
     public void Dispose() => Directory.Delete(_parent, recursive: true);
 
     [Fact]
     public void Nothing_is_made_before_there_are_results()
     {
-        OutputDirectory.Check(Out);
+        OutputDirectory.Check(OutputPath);
 
-        Assert.False(Directory.Exists(Out));
+        Assert.False(Directory.Exists(OutputPath));
     }
 
     [Fact]
     public void Results_and_report_are_written_and_a_second_demo_replaces_them()
     {
-        OutputDirectory.Check(Out).Write(SampleRuns.Direct(), SampleRuns.Managed());
-        var report = OutputDirectory.Check(Out).Write(SampleRuns.Direct(), SampleRuns.Managed());
+        OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
+        var report = OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
 
-        Assert.Equal(Path.Combine(Out, "report.html"), report);
+        Assert.Equal(Path.Combine(OutputPath, "report.html"), report);
         Assert.Equal(
             [
                 "flights.direct.run.json",
                 "flights.managed.run.json",
                 .. ReportDirectory.FileNames.Order(StringComparer.Ordinal),
             ],
-            Directory.EnumerateFiles(Out).Select(Path.GetFileName).Order(StringComparer.Ordinal)
+            Directory.EnumerateFiles(OutputPath).Select(Path.GetFileName).Order(StringComparer.Ordinal)
         );
     }
 
     [Fact]
     public void Runs_that_only_the_last_demo_had_do_not_get_into_the_report()
     {
-        OutputDirectory.Check(Out).Write(SampleRuns.Direct(), SampleRuns.Managed());
-        OutputDirectory.Check(Out).Write(SampleRuns.Direct() with { RunName = "flights.tiny.direct-again.r12" });
+        OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
+        OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct() with { RunName = "flights.tiny.direct-again.r12" });
 
-        Assert.Equal("flights.tiny.direct-again.r12", Assert.Single(ReportDirectory.Read(Out)).RunName);
+        Assert.Equal("flights.tiny.direct-again.r12", Assert.Single(ReportDirectory.Read(OutputPath)).RunName);
     }
 
     [Fact]
     public void A_file_that_is_not_a_demos_is_reported_and_left_alone()
     {
-        Directory.CreateDirectory(Out);
-        File.WriteAllText(Path.Combine(Out, "thesis.doc"), "precious");
+        Directory.CreateDirectory(OutputPath);
+        File.WriteAllText(Path.Combine(OutputPath, "thesis.doc"), "precious");
 
-        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(Out));
+        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(OutputPath));
 
         Assert.Contains("'thesis.doc' was not created by the demo", error.Message, StringComparison.Ordinal);
-        Assert.Equal("precious", File.ReadAllText(Path.Combine(Out, "thesis.doc")));
+        Assert.Equal("precious", File.ReadAllText(Path.Combine(OutputPath, "thesis.doc")));
     }
 
     [Fact]
     public void Results_of_other_runs_are_not_replaced()
     {
-        Directory.CreateDirectory(Out);
-        File.WriteAllText(Path.Combine(Out, "nightly.run.json"), "{}");
+        Directory.CreateDirectory(OutputPath);
+        File.WriteAllText(Path.Combine(OutputPath, "nightly.run.json"), "{}");
 
-        Assert.Throws<BadInputException>(() => OutputDirectory.Check(Out));
+        Assert.Throws<BadInputException>(() => OutputDirectory.Check(OutputPath));
     }
 
     [Fact]
@@ -79,9 +79,9 @@ public sealed class OutputDirectoryTests : IDisposable
     [Fact]
     public void A_file_in_the_directorys_place_is_an_error()
     {
-        File.WriteAllText(Out, "");
+        File.WriteAllText(OutputPath, "");
 
-        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(Out));
+        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(OutputPath));
 
         Assert.Contains("exists and is not a directory", error.Message, StringComparison.Ordinal);
     }

@@ -13,13 +13,13 @@ public sealed class CheckHeaderTests
     [InlineData("send-proxy-v2 check=pgsql://:6432 check-send-proxy", "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0")]
     [InlineData("check=pgsql", "")]
     public async Task A_check_begins_with_the_target_s_PROXY_header_without_a_client_address(
-        string words,
+        string serverOptions,
         string header
     )
     {
-        await using var world = TcpProxyWorld.Start($"server a = 10.0.1.1:6432 {words}\n", servers: "");
+        await using var world = TcpProxyWorld.Start($"server a = 10.0.1.1:6432 {serverOptions}\n", servers: "");
         var received = "";
-        world.Open("a", server => received += Encoding.Latin1.GetString(server.ReadBuffered(server.Available)));
+        world.StartServer("a", server => received += Encoding.Latin1.GetString(server.ReadBuffered(server.Available)));
         world.AdvanceSeconds(1);
 
         Assert.StartsWith($"{header}\0", received, StringComparison.Ordinal);

@@ -10,7 +10,7 @@ public sealed class PassthroughTests
     private const string TwoServers = "server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432\n";
 
     /// <summary>A startup packet of protocol 3.0 for user <c>u</c>.</summary>
-    private static readonly byte[] s_startup =
+    private static readonly byte[] s_startupPacket =
     [
         0,
         0,
@@ -62,7 +62,7 @@ public sealed class PassthroughTests
         world.Network.Run();
 
         // A client that does not read costs no more than the buffers' size.
-        Assert.InRange(world.Network.Reactors[0].Blocks.RentedCount, 1, 20);
+        Assert.InRange(world.Network.Reactors[0].BlockPool.RentedCount, 1, 20);
         client.Resume();
         server.Resume();
         Assert.Equal([(byte)'a', (byte)'g', (byte)'o', .. bytes], client.ReadAll());
@@ -80,14 +80,14 @@ public sealed class PassthroughTests
         client.Shutdown();
         world.Network.Run();
         var server = world.Servers["a"].Single();
-        Assert.True(server.Ended);
-        Assert.False(client.Ended);
+        Assert.True(server.InputEnded);
+        Assert.False(client.InputEnded);
 
         server.Write("late");
         Assert.Equal("late"u8.ToArray(), client.ReadAll());
         server.Close();
         world.Network.Run();
-        Assert.True(client.Ended);
+        Assert.True(client.InputEnded);
         Assert.Contains(" -- ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         world.AssertClean();
     }
@@ -117,20 +117,20 @@ public sealed class PassthroughTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_login_is_repeated_to_another_server_when_the_first_ends_without_a_response(bool breaks)
+    public async Task A_login_is_repeated_to_another_server_when_the_first_ends_without_a_response(bool resets)
     {
         await using var world = TcpProxyWorld.Start(TwoServers, servers: "b");
-        world.Open("a", server =>
+        world.StartServer("a", server =>
         {
-            if (breaks)
+            if (resets)
                 server.Abort();
             else
                 server.Close();
         });
         var client = world.Connect();
-        client.Write(s_startup);
+        client.Write(s_startupPacket);
 
-        Assert.Equal([(byte)'b', .. s_startup], client.ReadAll());
+        Assert.Equal([(byte)'b', .. s_startupPacket], client.ReadAll());
         world.AssertClean();
         Assert.Contains("in/b", world.SessionLogLines.Single(), StringComparison.Ordinal);
         Assert.Contains("/1 0/0", world.SessionLogLines.Single(), StringComparison.Ordinal);
@@ -140,12 +140,12 @@ public sealed class PassthroughTests
     public async Task A_cancel_request_is_never_sent_twice()
     {
         await using var world = TcpProxyWorld.Start(TwoServers, servers: "b");
-        world.Open("a", server => server.Close());
+        world.StartServer("a", server => server.Close());
         var client = world.Connect();
         client.Write([0, 0, 0, 16, 4, 210, 22, 46, 0, 0, 0, 1, 0, 0, 0, 2]);
         world.Network.Run();
 
-        Assert.True(client.Ended);
+        Assert.True(client.InputEnded);
         Assert.Empty(world.Servers["b"]);
         world.AssertClean();
     }
@@ -155,19 +155,19 @@ public sealed class PassthroughTests
     {
         await using var world = TcpProxyWorld.Start(TwoServers, servers: "");
         var client = world.Connect();
-        client.Write(s_startup);
+        client.Write(s_startupPacket);
         world.Network.Run();
 
-        Assert.True(client.Ended);
+        Assert.True(client.InputEnded);
         var silent = world.Connect();
         world.AdvanceSeconds(2);
-        Assert.True(silent.Ended);
+        Assert.True(silent.InputEnded);
         Assert.Contains(
             "no server is available for frontend \"in\"",
             Encoding.ASCII.GetString(client.ReadBuffered(client.Available)),
             StringComparison.Ordinal
         );
-        // As HAProxy does, the log names the one that was asked last.
+        // As HAProxy does, the log names the server that was tried last.
         Assert.All(world.SessionLogLines, line => Assert.Matches(" in/[ab] ", line));
         Assert.All(world.SessionLogLines, line => Assert.Contains(" SC ", line, StringComparison.Ordinal));
         Assert.Equal(2, world.SessionLogLines.Count());
@@ -181,7 +181,7 @@ public sealed class PassthroughTests
         var client = world.Connect();
         client.Write([0, 0, 0, 8, 4, 210, 22, 47]);
         Assert.Equal("N"u8.ToArray(), client.ReadAll());
-        client.Write(s_startup);
+        client.Write(s_startupPacket);
 
         Assert.Contains("57P03", Encoding.ASCII.GetString(client.ReadAll()), StringComparison.Ordinal);
         world.AssertClean();
@@ -209,9 +209,9 @@ public sealed class PassthroughTests
         Assert.Equal("a3"u8.ToArray(), third.ReadAll());
         Assert.Equal(1, world.Frontend.WaitingCount);
         world.AdvanceSeconds(2.5);
-        Assert.True(fourth.Ended);
+        Assert.True(fourth.InputEnded);
         Assert.Contains(world.SessionLogLines, line => line.Contains(" sQ ", StringComparison.Ordinal));
-        Assert.False(second.Ended);
+        Assert.False(second.InputEnded);
         world.AssertClean();
     }
 
@@ -222,7 +222,7 @@ public sealed class PassthroughTests
         var first = world.Connect();
         world.Network.Run();
         var second = world.Connect();
-        second.Write(s_startup);
+        second.Write(s_startupPacket);
         world.AdvanceSeconds(2.5);
 
         Assert.Contains(
@@ -230,7 +230,7 @@ public sealed class PassthroughTests
             Encoding.ASCII.GetString(second.ReadAll()),
             StringComparison.Ordinal
         );
-        Assert.False(first.Ended);
+        Assert.False(first.InputEnded);
         world.AssertClean();
     }
 
@@ -243,7 +243,7 @@ public sealed class PassthroughTests
         world.Network.Run();
         MemoryPeer[] waiting = [world.Connect(), world.Connect(), world.Connect()];
         foreach (var client in waiting)
-            client.Write(s_startup);
+            client.Write(s_startupPacket);
         world.Network.Run();
         Assert.Equal(3, world.Frontend.WaitingCount);
 
@@ -290,7 +290,7 @@ public sealed class PassthroughTests
             (100, 200, 300),
             (world.Frontend.ActiveCount, world.Frontend.WaitingCount, world.Frontend.ClientCount)
         );
-        Assert.Equal(0, world.Network.Reactors[0].Blocks.RentedCount);
+        Assert.Equal(0, world.Network.Reactors[0].BlockPool.RentedCount);
         world.AdvanceSeconds(5.5);
         Assert.Equal((100, 0), (world.Frontend.ActiveCount, world.Frontend.WaitingCount));
         world.AdvanceSeconds(30);
@@ -307,10 +307,10 @@ public sealed class PassthroughTests
         world.AdvanceSeconds(9);
         client.Write("y");
         world.AdvanceSeconds(9);
-        Assert.False(client.Ended);
+        Assert.False(client.InputEnded);
 
         world.AdvanceSeconds(2);
-        Assert.True(client.Ended);
+        Assert.True(client.InputEnded);
         Assert.Contains(" cD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         world.AssertClean();
     }
@@ -343,17 +343,17 @@ public sealed class PassthroughTests
         var client = world.Connect();
         client.Write("x");
         world.AdvanceSeconds(3);
-        world.Close("a");
+        world.StopListening("a");
         world.AdvanceSeconds(7);
 
         Assert.Equal(HealthState.Down, world.Frontend.Targets.Members[0].Health!.Report.State);
-        Assert.True(client.Ended);
+        Assert.True(client.InputEnded);
         Assert.Contains(" DD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         var before = world.Servers["a"].Count;
         Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal("bx", world.RoundTrip()));
         Assert.Equal(before, world.Servers["a"].Count);
 
-        world.Open("a");
+        world.StartServer("a");
         world.AdvanceSeconds(5);
         Assert.Equal(["ax", "bx"], new[] { world.RoundTrip(), world.RoundTrip() }.Order());
         Assert.Equal(1, world.Log.Count("server in/a is DOWN"));
@@ -368,12 +368,12 @@ public sealed class PassthroughTests
             "server a = 10.0.1.1:6432 check=pgsql inter=1s check_timeout=5s\nserver b = 10.0.1.2:6432\n",
             servers: "b"
         );
-        world.Open("a", _ => { });
+        world.StartServer("a", _ => { });
         world.AdvanceSeconds(4);
         Assert.Single(world.Servers["a"]);
         world.AdvanceSeconds(2);
 
-        Assert.Equal("L7TOUT", world.Frontend.Targets.Members[0].Health!.Report.Last!.Code);
+        Assert.Equal("L7TOUT", world.Frontend.Targets.Members[0].Health!.Report.LastResult!.Code);
         Assert.False(world.Frontend.Targets.Members[0].IsUp);
         world.AssertClean();
     }
@@ -400,7 +400,7 @@ public sealed class PassthroughTests
                 });
         world.AdvanceSeconds(1);
 
-        var last = world.Frontend.Targets.Members[0].Health!.Report.Last!;
+        var last = world.Frontend.Targets.Members[0].Health!.Report.LastResult!;
         Assert.Equal(code, last.Code);
         Assert.StartsWith("GET /health?ready=1 HTTP/1.0\r\nHost: 10.0.1.1\r\n", request, StringComparison.Ordinal);
         world.AssertClean();
@@ -495,7 +495,7 @@ public sealed class PassthroughTests
         var client = world.Connect();
         client.Write("x");
         world.Network.Run();
-        world.Open("c");
+        world.StartServer("c");
         world.Frontend.Configure(
             world.Frontend.Config with
             {

@@ -20,23 +20,23 @@ public sealed class ProxyHeaderTests
         Gen.Select(Gen.OneOf(Gen.Select(s_v4, s_v4), Gen.Select(s_v6, s_v6)), Gen.Bool, Gen.Byte.Array[0, 40])
             .Seeded()
             .Sample(
-                (ends, binary, rest) =>
+                (endPoints, binary, rest) =>
                 {
                     var header = ProxyHeader.Write(
                         binary ? ProxyProtocol.V2 : ProxyProtocol.V1,
-                        ends.Item1,
-                        ends.Item2
+                        endPoints.Item1,
+                        endPoints.Item2
                     );
                     byte[] input = [.. header, .. rest];
                     for (var cut = 0; cut < header.Length; cut++)
                     {
-                        Assert.True(ProxyHeader.TryRead(input.AsSpan(0, cut), out var early, out _));
-                        Assert.Equal(0, early);
+                        Assert.True(ProxyHeader.TryRead(input.AsSpan(0, cut), out var partialLength, out _));
+                        Assert.Equal(0, partialLength);
                     }
 
                     Assert.True(ProxyHeader.TryRead(input, out var length, out var addresses));
                     Assert.Equal(
-                        (header.Length, ends.Item1, ends.Item2),
+                        (header.Length, endPoints.Item1, endPoints.Item2),
                         (length, addresses.Source, addresses.Destination)
                     );
                 }
@@ -70,8 +70,8 @@ public sealed class ProxyHeaderTests
     [InlineData("PROXY TCP4 ::1 ::1 1 2\r\n", false)]
     [InlineData("PROXY TCP4 1.2.3.4 5.6.7.8 1\r\n", false)]
     [InlineData("proxy TCP4 1.2.3.4 5.6.7.8 1 2\r\n", false)]
-    public void Lines_are_taken_or_rejected_as_the_protocol_says(string line, bool good) =>
-        Assert.Equal(good, ProxyHeader.TryRead(Encoding.ASCII.GetBytes(line), out _, out _));
+    public void Lines_are_taken_or_rejected_as_the_protocol_says(string line, bool isValid) =>
+        Assert.Equal(isValid, ProxyHeader.TryRead(Encoding.ASCII.GetBytes(line), out _, out _));
 
     [Fact]
     public void A_line_that_does_not_end_is_rejected() =>

@@ -76,10 +76,10 @@ public sealed class TargetConsoleTests
     [InlineData("SET target", false)]
     [InlineData("SHOW TARGETS", false)]
     [InlineData("set  target in/a weight 5 ;", true)]
-    public void SET_TARGET_is_distinguished_from_settings(string query, bool isOne)
+    public void SET_TARGET_is_distinguished_from_settings(string query, bool isTargetCommand)
     {
         _ = ParsedTargetCommand.Parse(query, out var found);
 
-        Assert.Equal(isOne, found);
+        Assert.Equal(isTargetCommand, found);
     }
 }

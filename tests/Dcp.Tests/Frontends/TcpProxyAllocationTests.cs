@@ -14,7 +14,7 @@ namespace Dcp.Tests.Frontends;
 public sealed class TcpProxyAllocationTests
 {
     private const int Clients = 3;
-    private const int Warmup = 500;
+    private const int WarmupMessages = 500;
 
     /// <summary>
     /// The cost of a message is in every round; heartbeats only happen in some, and more often on slower machines. So
@@ -22,12 +22,12 @@ public sealed class TcpProxyAllocationTests
     /// </summary>
     private const int Rounds = 10;
 
-    /// <summary>In a round, of each client, there and back.</summary>
+    /// <summary>The number of round trips per client in one round.</summary>
     private const int MessagesPerRound = 400;
 
     /// <summary>
-    /// For all messages of a round: the counting itself. The smallest object has 24 bytes, so one for each message
-    /// would be seven times as much.
+    /// The allowance for a whole round, which covers the measurement itself. The smallest object has 24 bytes, so one
+    /// for each message would be seven times as much.
     /// </summary>
     private const int MaxAllocatedBytes = 8 * 1024;
 
@@ -37,7 +37,7 @@ public sealed class TcpProxyAllocationTests
         using TcpListener server = new(IPAddress.Loopback, 0);
         server.Start();
         var port = Ports.Reserve();
-        await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { ReactorCount = 1 });
         await using Pooler pooler = new(
             CreateConfig(((IPEndPoint)server.LocalEndpoint).Port, port),
             transport,
@@ -45,13 +45,13 @@ public sealed class TcpProxyAllocationTests
         );
         await pooler.StartAsync();
         (Socket Client, Socket Server)[] pairs = [.. Enumerable.Range(0, Clients).Select(_ => Open(port, server))];
-        await RunAsync(pairs, Warmup);
+        await RunAsync(pairs, WarmupMessages);
         var allocated = long.MaxValue;
         for (var round = 0; round < Rounds; round++)
         {
-            var before = await CountAsync(transport.Reactors[0]);
+            var before = await GetAllocatedBytesAsync(transport.Reactors[0]);
             await RunAsync(pairs, MessagesPerRound);
-            allocated = Math.Min(allocated, await CountAsync(transport.Reactors[0]) - before);
+            allocated = Math.Min(allocated, await GetAllocatedBytesAsync(transport.Reactors[0]) - before);
         }
 
         foreach (var (one, other) in pairs)
@@ -105,7 +105,7 @@ public sealed class TcpProxyAllocationTests
         }
     }
 
-    private static Task<long> CountAsync(Reactor reactor)
+    private static Task<long> GetAllocatedBytesAsync(Reactor reactor)
     {
         TaskCompletionSource<long> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reactor.Post(() => done.SetResult(GC.GetAllocatedBytesForCurrentThread()));

@@ -12,7 +12,7 @@ internal sealed class TcpProxyConsole
 
     internal TcpProxyConsole(TcpProxyWorld world)
     {
-        _peer = MemoryPeer.Connect(world.Network, new IPEndPoint(TcpProxyWorld.Front.Address, 6432));
+        _peer = MemoryPeer.Connect(world.Network, new IPEndPoint(TcpProxyWorld.FrontendEndPoint.Address, 6432));
         Send(output =>
             FrontendMessages.WriteStartupMessage(
                 output,

@@ -9,12 +9,12 @@ using Dcp.Tests.Simulation;
 namespace Dcp.Tests.Frontends;
 
 /// <summary>
-/// A frontend in front of servers that say their name, all in one process: time stands still unless the test lets it
-/// pass.
+/// A frontend in front of servers that echo with their name as a prefix, all in one process: time stands still unless
+/// the test lets it pass.
 /// </summary>
 internal sealed class TcpProxyWorld : IAsyncDisposable
 {
-    internal static readonly IPEndPoint Front = new(IPAddress.Parse("10.0.0.9"), 5433);
+    internal static readonly IPEndPoint FrontendEndPoint = new(IPAddress.Parse("10.0.0.9"), 5433);
 
     private readonly Dictionary<string, Dcp.Net.Listener> _listeners = [];
     private readonly List<MemoryPeer> _clients = [];
@@ -47,7 +47,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
     {
         TcpProxyWorld world = new(section, reactors, seed);
         foreach (var letter in servers)
-            world.Open($"{letter}");
+            world.StartServer($"{letter}");
         var started = world.Pooler.StartAsync();
         Assert.True(started.IsCompletedSuccessfully, started.Exception?.ToString());
         world.Network.Run();
@@ -57,7 +57,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
     internal static IPEndPoint GetAddress(string letter) => new(IPAddress.Parse($"10.0.1.{letter[0] - 'a' + 1}"), 6432);
 
     /// <summary>The server listens, and answers each portion of bytes with its letter and the bytes.</summary>
-    internal void Open(string letter, Action<MemoryPeer>? script = null)
+    internal void StartServer(string letter, Action<MemoryPeer>? script = null)
     {
         Servers.TryAdd(letter, []);
         _listeners[letter] = MemoryPeer.Listen(Network, GetAddress(letter), peer =>
@@ -78,7 +78,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
     }
 
     /// <summary>The server's host refuses new connections; existing ones continue.</summary>
-    internal void Close(string letter)
+    internal void StopListening(string letter)
     {
         _ = _listeners[letter].UnbindAsync().AsTask();
         Network.Run();
@@ -86,16 +86,16 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
 
     internal MemoryPeer Connect(EndPoint? from = null)
     {
-        var peer = MemoryPeer.Connect(Network, Front, from);
+        var peer = MemoryPeer.Connect(Network, FrontendEndPoint, from);
         _clients.Add(peer);
         return peer;
     }
 
-    /// <summary>Connects, says a word and gives what comes back.</summary>
-    internal string RoundTrip(string word = "x", EndPoint? from = null)
+    /// <summary>Connects, sends a message and returns the response.</summary>
+    internal string RoundTrip(string message = "x", EndPoint? from = null)
     {
         var peer = Connect(from);
-        peer.Write(word);
+        peer.Write(message);
         return Encoding.ASCII.GetString(peer.ReadAll());
     }
 
@@ -120,7 +120,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
         Assert.Equal(0, Frontend.ActiveCount);
         Assert.Equal(0, Frontend.WaitingCount);
         Assert.All(Frontend.Targets.Members, target => Assert.Equal(0, target.ActiveCount));
-        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Frontend.Targets.Stop();
         AdvanceSeconds(10);
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.ConnectionCount));
@@ -133,12 +133,12 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
         $"""
             [databases]
             [pgbouncer]
-            listen_addr = {Front.Address}
+            listen_addr = {FrontendEndPoint.Address}
             unix_socket_dir =
             auth_type = any
             admin_users = boss
             [frontend in]
-            bind = {Front}
+            bind = {FrontendEndPoint}
             {section}
             """;
 }

@@ -11,11 +11,11 @@ public sealed class ExtraListenersTests
         await using var harness = await PoolerHarness.StartAsync();
         var host = harness.Pooler.Host;
         var (config, _) = Dcp.Server.Config.ConfigLoader.LoadText(
-            $"{PoolerHarness.Settings}\n[frontend in]\nbind = 10.0.0.9:7000\nserver one = 10.0.0.1:5432",
+            $"{PoolerHarness.BaseConfig}\n[frontend in]\nbind = 10.0.0.9:7000\nserver one = 10.0.0.1:5432",
             "t.ini"
         );
         ExtraListeners listeners = new(harness.Transport, harness.Pooler.Frontends, host);
-        await listeners.StartAsync(config!, deferAccept: false, new ListenFailures(true, false, _ => { }));
+        await listeners.StartAsync(config!, startsPaused: false, new ListenFailures(true, false, _ => { }));
         Assert.Single(listeners.All);
 
         await listeners.UnbindAsync();

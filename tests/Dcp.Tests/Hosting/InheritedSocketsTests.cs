@@ -7,7 +7,7 @@ namespace Dcp.Tests.Hosting;
 public sealed class InheritedSocketsTests
 {
     [Fact]
-    public void A_socket_is_given_once()
+    public void An_inherited_socket_is_used_only_once()
     {
         IPEndPoint address = new(IPAddress.Loopback, 1);
         ListenSettings settings = new();

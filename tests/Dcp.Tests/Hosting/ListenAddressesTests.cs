@@ -58,12 +58,12 @@ public sealed class ListenAddressesTests
     [Fact]
     public void A_socket_that_is_in_use_cannot_be_skipped()
     {
-        ListenFailures lost = new(false, false, _ => { });
+        ListenFailures failures = new(false, false, _ => { });
         SocketException inUse = new((int)SocketError.AddressAlreadyInUse);
 
-        lost.Add(new IPEndPoint(IPAddress.Loopback, 1), inUse);
+        failures.Add(new IPEndPoint(IPAddress.Loopback, 1), inUse);
 
-        Assert.Throws<SocketException>(() => lost.Add(new UnixDomainSocketEndPoint("/tmp/.s.PGSQL.1"), inUse));
-        Assert.Throws<SocketException>(lost.ThrowIfAny);
+        Assert.Throws<SocketException>(() => failures.Add(new UnixDomainSocketEndPoint("/tmp/.s.PGSQL.1"), inUse));
+        Assert.Throws<SocketException>(failures.ThrowIfAny);
     }
 }

@@ -13,15 +13,15 @@ public sealed partial class LostLinesTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-log-").FullName;
 
-    private string File => Path.Combine(_directory, "dcp.log");
+    private string LogPath => Path.Combine(_directory, "dcp.log");
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public void With_a_full_disk_lines_are_dropped_and_counted_until_there_is_space()
     {
-        System.IO.File.CreateSymbolicLink(File, "/dev/full");
-        using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File))
+        System.IO.File.CreateSymbolicLink(LogPath, "/dev/full");
+        using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath))
         {
             var log = GetLog(logger);
             log.Note("one");
@@ -29,9 +29,9 @@ public sealed partial class LostLinesTests : IDisposable
             logger.Flush();
             var problem = Assert.Single(logger.Problems.All);
             Assert.Equal((ProblemKind.Log, 2, null), (problem.Kind, problem.Count, problem.Until));
-            Assert.Equal($"cannot write to {File}: No space left on device", problem.Text);
+            Assert.Equal($"cannot write to {LogPath}: No space left on device", problem.Text);
 
-            System.IO.File.Delete(File);
+            System.IO.File.Delete(LogPath);
             log.Reopen();
             log.Note("three");
             logger.Flush();
@@ -40,15 +40,15 @@ public sealed partial class LostLinesTests : IDisposable
         }
 
         Assert.Equal(
-            [$"log lines lost here: 2 (cannot write to {File}: No space left on device)", "three"],
-            Texts(File)
+            [$"log lines lost here: 2 (cannot write to {LogPath}: No space left on device)", "three"],
+            ReadMessages(LogPath)
         );
     }
 
     [Fact]
     public async Task The_lines_of_many_logins_arrive_in_order_without_a_flush()
     {
-        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
+        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath);
         var log = GetLog(logger);
         string[] clients =
         [
@@ -58,16 +58,16 @@ public sealed partial class LostLinesTests : IDisposable
             log.ClientClosed(client, CloseReason.FromMessage("done"), 0);
 
         var expected = clients.Select(client => $"{client} closing because: done (age=0s)").ToArray();
-        while (System.IO.File.ReadAllText(File).Count('\n') < expected.Length)
+        while (System.IO.File.ReadAllText(LogPath).Count('\n') < expected.Length)
             await Task.Delay(10, TestContext.Current.CancellationToken);
-        Assert.Equal(expected, Texts(File));
+        Assert.Equal(expected, ReadMessages(LogPath));
     }
 
     [Fact]
     public void Each_lost_line_of_a_batch_is_counted()
     {
-        System.IO.File.CreateSymbolicLink(File, "/dev/full");
-        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
+        System.IO.File.CreateSymbolicLink(LogPath, "/dev/full");
+        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath);
         for (var i = 0; i < 500; i++)
             GetLog(logger).ClientClosed("client", CloseReason.FromMessage("done"), 0);
         logger.Flush();
@@ -78,8 +78,8 @@ public sealed partial class LostLinesTests : IDisposable
     [Fact]
     public void A_full_disk_is_not_a_problem_any_more_when_the_log_has_left_it()
     {
-        System.IO.File.CreateSymbolicLink(File, "/dev/full");
-        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
+        System.IO.File.CreateSymbolicLink(LogPath, "/dev/full");
+        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath);
         var log = GetLog(logger);
         log.Note("one");
         logger.Flush();
@@ -89,7 +89,7 @@ public sealed partial class LostLinesTests : IDisposable
         log.Note("two");
         logger.Flush();
 
-        Assert.Equal(["two"], Texts(other));
+        Assert.Equal(["two"], ReadMessages(other));
         Assert.NotNull(Assert.Single(logger.Problems.All).Until);
     }
 
@@ -106,8 +106,8 @@ public sealed partial class LostLinesTests : IDisposable
             GetLog(logger).Note("two");
         }
 
-        Assert.Equal("two", Texts(file)[^1]);
-        Assert.StartsWith("log lines lost here: 1 (", Texts(file)[0], StringComparison.Ordinal);
+        Assert.Equal("two", ReadMessages(file)[^1]);
+        Assert.StartsWith("log lines lost here: 1 (", ReadMessages(file)[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,29 +135,29 @@ public sealed partial class LostLinesTests : IDisposable
                 $"cannot open {file}: No such file or directory; logging continues in the old file until then",
                 "two",
             ],
-            Texts(Path.Combine(old, "dcp.log"))
+            ReadMessages(Path.Combine(old, "dcp.log"))
         );
-        Assert.Equal(["three"], Texts(file));
+        Assert.Equal(["three"], ReadMessages(file));
     }
 
     [Fact]
     public async Task A_stalled_reader_blocks_no_writer_and_learns_what_is_missing()
     {
-        const int Lines = 30_000;
-        using (var created = Process.Start("mkfifo", [File]))
+        const int LineCount = 30_000;
+        using (var created = Process.Start("mkfifo", [LogPath]))
             await created.WaitForExitAsync(TestContext.Current.CancellationToken);
-        var opened = Task.Run(() => new StreamReader(File));
-        using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File))
+        var openTask = Task.Run(() => new StreamReader(LogPath));
+        using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath))
         {
-            using var reader = await opened;
+            using var reader = await openTask;
             var log = GetLog(logger);
-            for (var i = 0; i < Lines; i++)
+            for (var i = 0; i < LineCount; i++)
                 log.Note("a line that is not read before all of them are written, as it is some hundred bytes long");
             var lost = logger.Problems.GetTotalCount(ProblemKind.Log);
-            Assert.InRange(lost, 1, Lines - 1);
+            Assert.InRange(lost, 1, LineCount - 1);
 
             var missing = 0;
-            for (var read = 0; read + missing < Lines; )
+            for (var read = 0; read + missing < LineCount; )
             {
                 var line = await reader.ReadLineAsync(TestContext.Current.CancellationToken);
                 var gap = GapRegex().Match(line!);
@@ -173,7 +173,7 @@ public sealed partial class LostLinesTests : IDisposable
 
     private static PoolerLog GetLog(LineLoggerProvider logger) => new(logger, () => new LogSwitches(true, true, true));
 
-    private static string[] Texts(string file) =>
+    private static string[] ReadMessages(string file) =>
         [
             .. System
                 .IO.File.ReadAllLines(file)

@@ -8,7 +8,7 @@ public sealed class PidFileTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-pid-").FullName;
 
-    private string Path => System.IO.Path.Combine(_directory, "dcp.pid");
+    private string PidFilePath => System.IO.Path.Combine(_directory, "dcp.pid");
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -23,15 +23,15 @@ public sealed class PidFileTests : IDisposable
         using var other = Process.Start(copy, ["60"]);
         try
         {
-            File.WriteAllText(Path, $"{other.Id}\n");
+            File.WriteAllText(PidFilePath, $"{other.Id}\n");
             if (keeps)
                 Assert.EndsWith(
                     $"process {other.Id} is still running",
-                    Assert.Throws<IOException>(() => PidFile.Write(Path)).Message,
+                    Assert.Throws<IOException>(() => PidFile.Write(PidFilePath)).Message,
                     StringComparison.Ordinal
                 );
             else
-                PidFile.Write(Path).Dispose();
+                PidFile.Write(PidFilePath).Dispose();
         }
         finally
         {
@@ -42,11 +42,11 @@ public sealed class PidFileTests : IDisposable
     [Fact]
     public void A_process_that_reuses_the_recorded_pid_starts()
     {
-        File.WriteAllText(Path, $"{Environment.ProcessId}\n");
+        File.WriteAllText(PidFilePath, $"{Environment.ProcessId}\n");
 
-        using var file = PidFile.Write(Path);
+        using var file = PidFile.Write(PidFilePath);
 
-        Assert.Equal(Environment.ProcessId, PidFile.ReadPid(Path));
+        Assert.Equal(Environment.ProcessId, PidFile.ReadPid(PidFilePath));
     }
 
     [Fact]
@@ -57,18 +57,18 @@ public sealed class PidFileTests : IDisposable
         using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", Script]) { RedirectStandardOutput = true })!;
         try
         {
-            var child = (await shell.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken))!;
+            var childPid = (await shell.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken))!;
             for (
                 var attempt = 0;
-                attempt < 6000 && !GetState(child).Contains(") Z ", StringComparison.Ordinal);
+                attempt < 6000 && !GetState(childPid).Contains(") Z ", StringComparison.Ordinal);
                 attempt++
             )
                 await Task.Delay(10, TestContext.Current.CancellationToken);
-            await File.WriteAllTextAsync(Path, child, TestContext.Current.CancellationToken);
+            await File.WriteAllTextAsync(PidFilePath, childPid, TestContext.Current.CancellationToken);
 
-            using var file = PidFile.Write(Path);
+            using var file = PidFile.Write(PidFilePath);
 
-            Assert.Equal(Environment.ProcessId, PidFile.ReadPid(Path));
+            Assert.Equal(Environment.ProcessId, PidFile.ReadPid(PidFilePath));
         }
         finally
         {
@@ -81,12 +81,12 @@ public sealed class PidFileTests : IDisposable
     {
         var other = System.IO.Path.Combine(_directory, "other");
         File.WriteAllText(other, "precious");
-        File.CreateSymbolicLink(Path, other);
+        File.CreateSymbolicLink(PidFilePath, other);
 
-        using var file = PidFile.Write(Path);
+        using var file = PidFile.Write(PidFilePath);
 
         Assert.Equal("precious", File.ReadAllText(other));
-        Assert.Equal(Environment.ProcessId, PidFile.ReadPid(Path));
+        Assert.Equal(Environment.ProcessId, PidFile.ReadPid(PidFilePath));
     }
 
     [Fact]
@@ -100,18 +100,18 @@ public sealed class PidFileTests : IDisposable
     [Fact]
     public void A_takeover_that_does_not_happen_gives_the_file_back()
     {
-        PidFile.Write(Path, previousPid: 1).Dispose();
+        PidFile.Write(PidFilePath, previousPid: 1).Dispose();
 
-        Assert.Equal(1, PidFile.ReadPid(Path));
+        Assert.Equal(1, PidFile.ReadPid(PidFilePath));
     }
 
     [Fact]
     public void After_a_takeover_the_file_goes_with_the_new_process()
     {
-        using (var file = PidFile.Write(Path, previousPid: 1))
+        using (var file = PidFile.Write(PidFilePath, previousPid: 1))
             file.Rewrite();
 
-        Assert.False(File.Exists(Path));
+        Assert.False(File.Exists(PidFilePath));
     }
 
     private static string GetState(string pid) => File.ReadAllText($"/proc/{pid}/stat");

@@ -7,15 +7,15 @@ public sealed class ProgramNameTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-name-").FullName;
 
-    private string Program => Path.Combine(_directory, "bin", "dcp");
+    private string ProgramPath => Path.Combine(_directory, "bin", "dcp");
 
     public ProgramNameTests()
     {
         Directory.CreateDirectory(Path.Combine(_directory, "bin"));
         Directory.CreateDirectory(Path.Combine(_directory, "other"));
         Directory.CreateSymbolicLink(Path.Combine(_directory, "sbin"), Path.Combine(_directory, "bin"));
-        File.WriteAllText(Program, "");
-        File.CreateSymbolicLink(Path.Combine(_directory, "bin", "pgbouncer"), Program);
+        File.WriteAllText(ProgramPath, "");
+        File.CreateSymbolicLink(Path.Combine(_directory, "bin", "pgbouncer"), ProgramPath);
         File.WriteAllText(Path.Combine(_directory, "other", "pgbouncer"), "");
     }
 
@@ -31,13 +31,19 @@ public sealed class ProgramNameTests : IDisposable
     [InlineData("/other/pgbouncer", "", "/bin/dcp")]
     [InlineData("/nowhere/pgbouncer", "", "/bin/dcp")]
     [InlineData("", "bin", "/bin/dcp")]
-    public void The_program_is_restarted_by_the_path_that_leads_to_it(string word, string? searched, string expected) =>
+    public void The_program_is_restarted_by_the_path_that_leads_to_it(
+        string argv0,
+        string? searchPath,
+        string expected
+    ) =>
         Assert.Equal(
             _directory + expected,
             ProgramName.GetInvokedPath(
-                Program,
-                word.StartsWith('/') ? _directory + word : word,
-                searched is null ? null : string.Join(':', searched.Split(':').Select(name => $"{_directory}/{name}"))
+                ProgramPath,
+                argv0.StartsWith('/') ? _directory + argv0 : argv0,
+                searchPath is null
+                    ? null
+                    : string.Join(':', searchPath.Split(':').Select(name => $"{_directory}/{name}"))
             )
         );
 

@@ -7,8 +7,8 @@ namespace Dcp.Tests.Manual;
 
 public sealed class ManualTests
 {
-    private static readonly string s_program = ProgramPage.Write(DcpCommand.Create(ToolCommands.Create()));
-    private static readonly string s_configuration = ConfigurationPage.Write();
+    private static readonly string s_programPage = ProgramPage.Write(DcpCommand.Create(ToolCommands.Create()));
+    private static readonly string s_configurationPage = ConfigurationPage.Write();
 
     [Fact]
     public void Every_command_is_in_the_manual_and_none_that_is_hidden()
@@ -16,21 +16,21 @@ public sealed class ManualTests
         var commands = DcpCommand.Create(ToolCommands.Create()).Subcommands;
 
         Assert.All(commands, command =>
-            Assert.Equal(!command.Hidden, s_program.Contains($".SS \"dcp {command.Name}", StringComparison.Ordinal))
+            Assert.Equal(!command.Hidden, s_programPage.Contains($".SS \"dcp {command.Name}", StringComparison.Ordinal))
         );
     }
 
     [Fact]
     public void Every_setting_is_in_the_manual() =>
-        Assert.All(SettingsTable.All, setting => Assert.Contains($"\n.B \"{setting.Name}\"\n", s_configuration));
+        Assert.All(SettingsTable.All, setting => Assert.Contains($"\n.B \"{setting.Name}\"\n", s_configurationPage));
 
     /// <summary>A line that begins with a point is a command, and man drops those that it does not know.</summary>
     [Fact]
-    public void No_text_is_taken_for_a_command()
+    public void No_text_line_is_mistaken_for_a_roff_request()
     {
         string[] known = [".TH", ".SH", ".SS", ".PP", ".TP", ".B", ".nf", ".fi", ".RS", ".RE"];
 
-        Assert.All($"{s_program}{s_configuration}".Split('\n').Where(line => line is ['.' or '\'', ..]), line =>
+        Assert.All($"{s_programPage}{s_configurationPage}".Split('\n').Where(line => line is ['.' or '\'', ..]), line =>
             Assert.Contains(line.Split(' ')[0], known)
         );
     }

@@ -7,12 +7,12 @@ public sealed class RoundRobinIndexTests
     [Fact]
     public void Indexes_rotate_even_after_the_count_shrinks()
     {
-        RoundRobinIndex turns = new();
+        RoundRobinIndex index = new();
 
-        Assert.Equal([0, 1, 2, 0, 1, 2], Enumerable.Range(0, 6).Select(_ => turns.Next(3)));
-        Assert.Equal([0, 1, 2, 0, 1, 0, 1], [turns.Next(3), turns.Next(3), turns.Next(3), .. Next(4, 2)]);
+        Assert.Equal([0, 1, 2, 0, 1, 2], Enumerable.Range(0, 6).Select(_ => index.Next(3)));
+        Assert.Equal([0, 1, 2, 0, 1, 0, 1], [index.Next(3), index.Next(3), index.Next(3), .. Next(4, 2)]);
         Assert.Equal([0, 0], Next(2, 1));
 
-        int[] Next(int times, int count) => [.. Enumerable.Range(0, times).Select(_ => turns.Next(count))];
+        int[] Next(int times, int count) => [.. Enumerable.Range(0, times).Select(_ => index.Next(count))];
     }
 }

@@ -8,14 +8,16 @@ namespace Dcp.Tests.PoolSizing;
 /// </summary>
 internal sealed class ClosedLoop(DatabaseModel database, int seed)
 {
-    private const double Tick = 1.0 / 3;
+    private const double SampleSeconds = 1.0 / 3;
 
-    private const double NoiseTick = 0.25;
+    private const double NoiseStepSeconds = 0.25;
 
     private readonly Random _random = new(seed);
     private readonly Random _noise = new(seed + 1000);
 
-    /// <summary>By the bits of their time, which compare faster and have the same order from 0 on.</summary>
+    /// <summary>
+    /// Ordered by the bits of the time, which compare faster than doubles and sort alike for times from 0 on.
+    /// </summary>
     private readonly PriorityQueue<(EventKind EventKind, int Left, double Since), long> _events = new();
 
     private readonly Queue<int> _waiting = new();
@@ -24,8 +26,8 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
     private int _size;
     private int _leased;
     private int _running;
-    private long _sampled;
-    private double _leaseSum;
+    private long _completedAtLastSample;
+    private double _leaseSeconds;
     private double _noiseLevel;
 
     private enum EventKind
@@ -40,7 +42,7 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
     /// <summary>Transactions that have ended.</summary>
     internal long Completed { get; private set; }
 
-    /// <summary>The size at each look.</summary>
+    /// <summary>The pool size at each sample.</summary>
     internal List<int> Sizes { get; } = [];
 
     /// <summary>Runs for a time; another call continues from there.</summary>
@@ -50,9 +52,9 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
         if (_now == 0)
         {
             for (var i = 0; i < _database.Clients; i++)
-                Schedule(Exponential(_database.Pause), EventKind.Request, 0);
-            Schedule(Tick, EventKind.Poll, 0);
-            Schedule(NoiseTick, EventKind.SpeedChange, 0);
+                Schedule(Exponential(_database.PauseSeconds), EventKind.Request, 0);
+            Schedule(SampleSeconds, EventKind.Poll, 0);
+            Schedule(NoiseStepSeconds, EventKind.SpeedChange, 0);
         }
 
         Grant();
@@ -67,8 +69,8 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
         return this;
     }
 
-    /// <summary>From now on it is another: a node is lost, or comes back.</summary>
-    internal void Change(DatabaseModel database) => _database = database;
+    /// <summary>Replaces the database model, as when a node is lost or comes back.</summary>
+    internal void SetDatabase(DatabaseModel database) => _database = database;
 
     private void HandleEvent(
         (EventKind EventKind, int Left, double Since) next,
@@ -79,35 +81,35 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
         switch (next.EventKind)
         {
             case EventKind.SpeedChange:
-                var kept = Math.Exp(-NoiseTick / _database.NoiseSeconds);
-                _noiseLevel = (kept * _noiseLevel) + (Math.Sqrt(1 - (kept * kept)) * Normal());
-                Schedule(NoiseTick, EventKind.SpeedChange, 0);
+                var correlation = Math.Exp(-NoiseStepSeconds / _database.NoiseSeconds);
+                _noiseLevel = (correlation * _noiseLevel) + (Math.Sqrt(1 - (correlation * correlation)) * Normal());
+                Schedule(NoiseStepSeconds, EventKind.SpeedChange, 0);
                 break;
             case EventKind.Request:
                 _waiting.Enqueue(0);
                 Grant();
                 break;
             case EventKind.StatementBegins:
-                Begin(next.Left, next.Since);
+                BeginStatement(next.Left, next.Since);
                 break;
             case EventKind.StatementEnds:
                 _running--;
-                if (next.Left > 0 && _database.Think == 0)
+                if (next.Left > 0 && _database.ThinkSeconds == 0)
                 {
-                    Begin(next.Left, next.Since);
+                    BeginStatement(next.Left, next.Since);
                     break;
                 }
 
                 if (next.Left > 0)
                 {
-                    Schedule(Exponential(_database.Think), EventKind.StatementBegins, next.Left, next.Since);
+                    Schedule(Exponential(_database.ThinkSeconds), EventKind.StatementBegins, next.Left, next.Since);
                     break;
                 }
 
                 _leased--;
                 Completed++;
-                _leaseSum += _now - next.Since;
-                Schedule(Exponential(_database.Pause), EventKind.Request, 0);
+                _leaseSeconds += _now - next.Since;
+                Schedule(Exponential(_database.PauseSeconds), EventKind.Request, 0);
                 Grant();
                 break;
             default:
@@ -116,19 +118,19 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
                 {
                     _size = controller.AddSample(
                         new SizeSample(
-                            Tick,
-                            Completed - _sampled,
-                            _leaseSum,
+                            SampleSeconds,
+                            Completed - _completedAtLastSample,
+                            _leaseSeconds,
                             _waiting.Count > 0,
                             pressure?.Invoke() ?? 0
                         )
                     );
-                    _sampled = Completed;
-                    _leaseSum = 0;
+                    _completedAtLastSample = Completed;
+                    _leaseSeconds = 0;
                     Grant();
                 }
 
-                Schedule(Tick, EventKind.Poll, 0);
+                Schedule(SampleSeconds, EventKind.Poll, 0);
                 break;
         }
     }
@@ -138,11 +140,11 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
         while (_leased < _size && _waiting.TryDequeue(out _))
         {
             _leased++;
-            Begin(_database.Statements, _now);
+            BeginStatement(_database.Statements, _now);
         }
     }
 
-    private void Begin(int left, double since)
+    private void BeginStatement(int left, double since)
     {
         _running++;
         var seconds = Gamma(_database.ServiceSeconds(_running));

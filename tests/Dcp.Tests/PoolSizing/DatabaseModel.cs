@@ -7,20 +7,20 @@ namespace Dcp.Tests.PoolSizing;
 /// <param name="BaseSeconds">Seconds that a statement takes alone.</param>
 /// <param name="Contention">USL's sigma.</param>
 /// <param name="Coherency">USL's kappa.</param>
-/// <param name="Statements">Of a transaction.</param>
-/// <param name="Think">Seconds between two of them, at the client, which keeps its server.</param>
-/// <param name="Pause">Seconds between two transactions.</param>
+/// <param name="Statements">Statements per transaction.</param>
+/// <param name="ThinkSeconds">Seconds between two statements, while the client keeps its server.</param>
+/// <param name="PauseSeconds">Seconds between two transactions.</param>
 internal sealed record DatabaseModel(
     double BaseSeconds,
     double Contention,
     double Coherency,
     int Statements,
-    double Think,
-    double Pause,
+    double ThinkSeconds,
+    double PauseSeconds,
     int Clients
 )
 {
-    /// <summary>Of the speed it has when all of it is there.</summary>
+    /// <summary>The speed, as a fraction of that with all nodes up.</summary>
     internal double Speed { get; init; } = 1;
 
     /// <summary>
@@ -29,7 +29,7 @@ internal sealed record DatabaseModel(
     /// </summary>
     internal double Noise { get; init; }
 
-    /// <summary>Seconds that a swing lasts.</summary>
+    /// <summary>The correlation time of the noise, in seconds.</summary>
     internal double NoiseSeconds { get; init; } = 2;
 
     internal double ServiceSeconds(int running) =>

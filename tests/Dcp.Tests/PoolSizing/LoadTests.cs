@@ -9,12 +9,12 @@ public sealed class LoadTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(100_000)]
-    public void The_stats_are_found_wherever_the_page_is_cut(int portion)
+    public void The_stats_are_found_wherever_the_page_is_cut(int chunkSize)
     {
         var page = Encoding.UTF8.GetBytes(Page("v25.2.1", 3.5, 250_000, 2e9, 1000));
         VarsReader reader = new();
-        for (var position = 0; position < page.Length; position += portion)
-            reader.Feed(page.AsSpan(position, Math.Min(portion, page.Length - position)));
+        for (var position = 0; position < page.Length; position += chunkSize)
+            reader.Feed(page.AsSpan(position, Math.Min(chunkSize, page.Length - position)));
 
         Assert.Equal(
             (3.5, 250_000, 2e9, 1000, "v25.2.1"),
@@ -72,7 +72,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    public void PostgreSQL_is_overloaded_when_many_want_each_core_and_near_it_when_most_wait_for_locks()
+    public void PostgreSQL_pressure_reflects_running_sessions_per_core_and_lock_waits()
     {
         PostgresLoad load = new(cores: 2);
         Assert.Equal(0.5, load.Parse("4 0 6")!.Pressure, 6);

@@ -9,7 +9,7 @@ namespace Dcp.Tests.PoolSizing;
 /// </summary>
 public sealed class SizeControllerTests
 {
-    private const double Length = 600;
+    private const double RunSeconds = 600;
 
     private static readonly SizeBounds s_bounds = new(2, 256);
 
@@ -21,14 +21,22 @@ public sealed class SizeControllerTests
     /// </summary>
     private static readonly Dictionary<string, DatabaseModel> s_models = new()
     {
-        ["flights"] = new DatabaseModel(0.004, 0.06, 0.004, Statements: 1, Think: 0, Pause: 0.1, Clients: 256),
+        ["flights"] = new DatabaseModel(
+            0.004,
+            0.06,
+            0.004,
+            Statements: 1,
+            ThinkSeconds: 0,
+            PauseSeconds: 0.1,
+            Clients: 256
+        ),
         ["flights with many conflicts"] = new DatabaseModel(
             0.02,
             0.08,
             0.002,
             Statements: 2,
-            Think: 0,
-            Pause: 0.1,
+            ThinkSeconds: 0,
+            PauseSeconds: 0.1,
             Clients: 512
         ),
         ["train events, text"] = new DatabaseModel(
@@ -36,8 +44,8 @@ public sealed class SizeControllerTests
             0.05,
             0.0025,
             Statements: 4,
-            Think: 0.02,
-            Pause: 0.1,
+            ThinkSeconds: 0.02,
+            PauseSeconds: 0.1,
             Clients: 128
         ),
         ["train events, JSONB"] = new DatabaseModel(
@@ -45,8 +53,8 @@ public sealed class SizeControllerTests
             0.05,
             0.001,
             Statements: 4,
-            Think: 0.03,
-            Pause: 0.1,
+            ThinkSeconds: 0.03,
+            PauseSeconds: 0.1,
             Clients: 256
         ),
         ["train events, slow commits"] = new DatabaseModel(
@@ -54,18 +62,26 @@ public sealed class SizeControllerTests
             0.02,
             0.0003,
             Statements: 3,
-            Think: 0.02,
-            Pause: 0.01,
+            ThinkSeconds: 0.02,
+            PauseSeconds: 0.01,
             Clients: 128
         ),
-        ["two cores"] = new DatabaseModel(0.01, 0.3, 0.03, Statements: 1, Think: 0, Pause: 0.1, Clients: 200),
+        ["two cores"] = new DatabaseModel(
+            0.01,
+            0.3,
+            0.03,
+            Statements: 1,
+            ThinkSeconds: 0,
+            PauseSeconds: 0.1,
+            Clients: 200
+        ),
         ["a large cluster"] = new DatabaseModel(
             0.02,
             0.005,
             0.00012,
             Statements: 1,
-            Think: 0,
-            Pause: 0.1,
+            ThinkSeconds: 0,
+            PauseSeconds: 0.1,
             Clients: 1000
         ),
         ["a few long transactions"] = new DatabaseModel(
@@ -73,13 +89,13 @@ public sealed class SizeControllerTests
             0.05,
             0.005,
             Statements: 2,
-            Think: 0.1,
-            Pause: 1,
+            ThinkSeconds: 0.1,
+            PauseSeconds: 1,
             Clients: 100
         ),
     };
 
-    private static readonly ConcurrentDictionary<DatabaseModel, int> s_best = new();
+    private static readonly ConcurrentDictionary<DatabaseModel, int> s_bestSizes = new();
 
     /// <summary>Several tests compare with the same run of a fixed size, or look at the same search.</summary>
     private static readonly ConcurrentDictionary<(DatabaseModel, int Seed, int Size), long> s_completed = new();
@@ -102,7 +118,7 @@ public sealed class SizeControllerTests
         }
     }
 
-    /// <summary>Models, how much and for how long they swing, and the least part of the best that is enough.</summary>
+    /// <summary>Cases of model, noise, noise duration, required fraction of the best throughput, and seed.</summary>
     public static TheoryData<string, double, double, double, int> NoiseCases
     {
         get
@@ -137,7 +153,7 @@ public sealed class SizeControllerTests
         var database = s_models[model];
         var best = GetBestSize(database);
 
-        // Its search from the start on is included.
+        // The count includes the controller's initial search.
         var done = GetSearch(model, seed).Completed;
 
         Assert.True(done > Completed(database, seed, Math.Max(1, best / 2)), $"half of {best} does as much");
@@ -153,7 +169,7 @@ public sealed class SizeControllerTests
 
         var late = sizes.Skip(sizes.Length / 2).ToArray();
         var mean = late.Average();
-        // Its own probes, 15 % up and down, are the most of it; a size of a few servers cannot be closer than one.
+        // Most variation comes from the controller's probes of 15 %; small sizes also vary by a whole server.
         Assert.All(late, size => Assert.InRange(size, (mean * 0.7) - 1.5, (mean * 1.3) + 1.5));
         Assert.True(mean <= GetBestSize(s_models[model]) * 1.25, $"{mean:0} is far above the best");
     }
@@ -169,8 +185,8 @@ public sealed class SizeControllerTests
         foreach (var state in new[] { reduced, whole })
         {
             var before = loop.Completed;
-            loop.Change(state);
-            loop.Run(Length, controller);
+            loop.SetDatabase(state);
+            loop.Run(RunSeconds, controller);
             Assert.True(loop.Completed - before > 0.9 * Completed(state, seed, GetBestSize(state)));
         }
     }
@@ -185,15 +201,15 @@ public sealed class SizeControllerTests
     {
         const double seconds = 15;
         var database = s_models[model];
-        double part = 0;
+        double throughputRatio = 0;
         for (var seed = 1; seed <= 6; seed++)
         {
             var best = new ClosedLoop(database, seed).Run(seconds, null, GetBestSize(database)).Completed;
-            part +=
+            throughputRatio +=
                 (double)new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).Completed / best / 6;
         }
 
-        Assert.True(part > 0.8, $"{part:0.00} of what {GetBestSize(database)} does");
+        Assert.True(throughputRatio > 0.8, $"{throughputRatio:0.00} of what {GetBestSize(database)} does");
     }
 
     /// <summary>
@@ -234,17 +250,17 @@ public sealed class SizeControllerTests
     )
     {
         var database = s_models[model] with { Noise = noise, NoiseSeconds = noiseSeconds };
-        var best = new ClosedLoop(database, seed).Run(Length, null, GetBestSize(s_models[model])).Completed;
-        var done = new ClosedLoop(database, seed).Run(Length, new SizeController(s_bounds)).Completed;
+        var best = new ClosedLoop(database, seed).Run(RunSeconds, null, GetBestSize(s_models[model])).Completed;
+        var done = new ClosedLoop(database, seed).Run(RunSeconds, new SizeController(s_bounds)).Completed;
         Assert.True(done > min * best, $"{(double)done / best:0.00} of what {GetBestSize(s_models[model])} does");
     }
 
     [Fact]
-    public void A_size_that_is_no_limit_stays()
+    public void The_size_does_not_change_while_it_is_no_bottleneck()
     {
         SizeController controller = new(s_bounds);
-        ClosedLoop loop = new(s_models["flights"] with { Clients = 5, Pause = 1 }, 1);
-        loop.Run(Length, controller);
+        ClosedLoop loop = new(s_models["flights"] with { Clients = 5, PauseSeconds = 1 }, 1);
+        loop.Run(RunSeconds, controller);
 
         Assert.Equal((s_bounds.InitialSize, SizePhase.Growing), (controller.Size, controller.Phase));
     }
@@ -267,10 +283,10 @@ public sealed class SizeControllerTests
         var busy = s_models["flights"];
         SizeController controller = new(s_bounds);
         ClosedLoop loop = new(busy, 1);
-        loop.Run(Length, controller);
+        loop.Run(RunSeconds, controller);
         var found = controller.Center;
-        loop.Change(busy with { Pause = 60 });
-        loop.Run(Length, controller);
+        loop.SetDatabase(busy with { PauseSeconds = 60 });
+        loop.Run(RunSeconds, controller);
         Assert.Equal(SizePhase.Unused, controller.Phase);
         Assert.InRange(controller.Center, found * 0.7, found * 1.5);
     }
@@ -280,15 +296,15 @@ public sealed class SizeControllerTests
     {
         SizeController controller = new(s_bounds);
         ClosedLoop loop = new(s_models["a large cluster"], 1);
-        loop.Run(Length, controller);
+        loop.Run(RunSeconds, controller);
         var found = controller.Center;
         Assert.True(found > 50);
 
         // Overloaded whenever there are more than 30.
-        loop.Run(Length, controller, pressure: () => controller.Size / 30.0);
+        loop.Run(RunSeconds, controller, pressure: () => controller.Size / 30.0);
 
         Assert.InRange(loop.Sizes[^300..].Average(), 15, 30);
-        loop.Run(Length, controller);
+        loop.Run(RunSeconds, controller);
         Assert.True(controller.Center > 45, "comes back when the database is well");
     }
 
@@ -297,7 +313,7 @@ public sealed class SizeControllerTests
     {
         SizeController controller = new(s_bounds);
         ClosedLoop loop = new(s_models["a large cluster"], 1);
-        loop.Run(Length, controller, pressure: () => 0.8);
+        loop.Run(RunSeconds, controller, pressure: () => 0.8);
 
         Assert.InRange(controller.Center, 2, s_bounds.InitialSize);
     }
@@ -318,11 +334,11 @@ public sealed class SizeControllerTests
     }
 
     [Fact]
-    public void Other_bounds_leave_the_size_where_they_can()
+    public void New_bounds_change_the_size_only_if_it_is_outside_them()
     {
         SizeController controller = new(s_bounds);
         ClosedLoop loop = new(s_models["train events, text"], 1);
-        loop.Run(Length, controller);
+        loop.Run(RunSeconds, controller);
         var found = controller.Center;
         controller.SetBounds(new SizeBounds(1, 300));
         Assert.Equal(found, controller.Center);
@@ -333,7 +349,7 @@ public sealed class SizeControllerTests
     }
 
     [Fact]
-    public void A_database_that_does_nothing_any_more_is_no_reason_to_fail()
+    public void The_size_stays_in_bounds_when_no_transaction_completes()
     {
         SizeController controller = new(s_bounds);
         for (var i = 0; i < 1000; i++)
@@ -346,14 +362,16 @@ public sealed class SizeControllerTests
 
     private static long Completed(DatabaseModel database, int seed, int size) =>
         s_completed.GetOrAdd((database, seed, size), static run =>
-            new ClosedLoop(run.Item1, run.Seed).Run(Length, null, run.Size).Completed
+            new ClosedLoop(run.Item1, run.Seed).Run(RunSeconds, null, run.Size).Completed
         );
 
     private static Search GetSearch(string model, int seed) =>
         s_searches.GetOrAdd((model, seed), static run => Search.Run(s_models[run.Model], run.Seed));
 
-    /// <summary>Of sizes 12 % apart the one that does most, by a seed that no run has.</summary>
-    private static int GetBestSize(DatabaseModel database) => s_best.GetOrAdd(database, FindBest);
+    /// <summary>
+    /// Returns the fixed size with the highest throughput, searched in 12 % steps with a separate seed.
+    /// </summary>
+    private static int GetBestSize(DatabaseModel database) => s_bestSizes.GetOrAdd(database, FindBest);
 
     private static int FindBest(DatabaseModel database)
     {
@@ -361,8 +379,8 @@ public sealed class SizeControllerTests
         long max = 0;
         for (double size = 1; size <= s_bounds.Max; size = Math.Max(size + 1, size * 1.12))
         {
-            var done = new ClosedLoop(database, 99).Run(Length / 10, null, (int)size).Completed;
-            // Beyond its peak it only does less and less.
+            var done = new ClosedLoop(database, 99).Run(RunSeconds / 10, null, (int)size).Completed;
+            // Throughput only falls beyond its peak.
             if (done < 0.7 * max)
                 break;
             if (done <= max)
@@ -382,7 +400,7 @@ public sealed class SizeControllerTests
         internal static Search Run(DatabaseModel database, int seed)
         {
             SizeController controller = new(s_bounds);
-            var loop = new ClosedLoop(database, seed).Run(Length, controller);
+            var loop = new ClosedLoop(database, seed).Run(RunSeconds, controller);
             return new Search(loop.Completed, [.. loop.Sizes], loop, controller);
         }
     }

@@ -17,7 +17,7 @@ public sealed class VarsRequestTests
         await using MemoryTransport network = new();
         MemoryPeer? server = null;
         MemoryPeer.Listen(network, s_node, peer => server = peer);
-        CheckRequest call = new(
+        CheckRequest request = new(
             network.Reactors[0],
             s_node,
             new Target("10.0.0.1", 8080),
@@ -25,7 +25,7 @@ public sealed class VarsRequestTests
             new CheckAccess(ServerCredentials.None("dcp"), "dcp")
         );
         Task<(VarsReader? Page, CheckResult? Failure)>? pendingRequest = null;
-        MemoryTransport.RunInContext(network.Reactors[0], () => pendingRequest = VarsRequest.RunAsync(call));
+        MemoryTransport.RunInContext(network.Reactors[0], () => pendingRequest = VarsRequest.RunAsync(request));
         network.Run();
 
         server!.Write("HTTP");

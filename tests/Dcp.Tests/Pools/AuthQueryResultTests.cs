@@ -12,7 +12,7 @@ public sealed class AuthQueryResultTests
         var response = AuthQueryResult.Parse(new ServerQueryResult { Rows = { new string?[] { null, null } } });
 
         Assert.Null(response.Problem);
-        Assert.Null(response.Name);
+        Assert.Null(response.UserName);
     }
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class AuthQueryResultTests
     {
         var response = AuthQueryResult.Parse(new ServerQueryResult { Rows = { new[] { "erin", null } } });
 
-        Assert.Equal("erin", response.Name);
+        Assert.Equal("erin", response.UserName);
         Assert.Equal(SecretKind.NoPassword, response.Secret.Kind);
     }
 }

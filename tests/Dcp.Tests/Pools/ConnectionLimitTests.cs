@@ -7,27 +7,27 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void A_lowered_limit_reports_the_excess_and_rejects_until_it_is_released()
     {
-        ConnectionLimit budget = new(3);
-        Assert.True(budget.TryAcquire() && budget.TryAcquire() && budget.TryAcquire());
-        Assert.False(budget.TryAcquire());
+        ConnectionLimit limit = new(3);
+        Assert.True(limit.TryAcquire() && limit.TryAcquire() && limit.TryAcquire());
+        Assert.False(limit.TryAcquire());
 
-        Assert.Equal(3, budget.SetMax(2));
-        Assert.True(budget.IsExceeded);
-        budget.Release();
-        Assert.False(budget.IsExceeded || budget.TryAcquire());
-        budget.Release();
-        Assert.True(budget.TryAcquire());
-        Assert.Equal((2, 2), (budget.Max, budget.Count));
+        Assert.Equal(3, limit.SetMax(2));
+        Assert.True(limit.IsExceeded);
+        limit.Release();
+        Assert.False(limit.IsExceeded || limit.TryAcquire());
+        limit.Release();
+        Assert.True(limit.TryAcquire());
+        Assert.Equal((2, 2), (limit.Max, limit.Count));
     }
 
     [Fact]
     public void An_unlimited_count_is_never_exceeded()
     {
-        ConnectionLimit budget = new(0);
-        Assert.True(budget.TryAcquire());
-        Assert.False(budget.IsExceeded);
-        Assert.False(budget.TryAcquire(1));
-        Assert.True(budget.TryAcquire(2));
+        ConnectionLimit limit = new(0);
+        Assert.True(limit.TryAcquire());
+        Assert.False(limit.IsExceeded);
+        Assert.False(limit.TryAcquire(1));
+        Assert.True(limit.TryAcquire(2));
     }
 
     [Fact]
@@ -35,20 +35,20 @@ public sealed class ConnectionLimitTests
     {
         for (var round = 0; round < 200; round++)
         {
-            ConnectionLimit budget = new(8);
-            var takers = Enumerable
+            ConnectionLimit limit = new(8);
+            var acquireTasks = Enumerable
                 .Range(0, 4)
                 .Select(_ =>
                     Task.Run(() =>
                     {
                         for (var i = 0; i < 4; i++)
-                            budget.TryAcquire();
+                            limit.TryAcquire();
                     })
                 )
                 .ToArray();
-            var taken = budget.SetMax(4);
-            await Task.WhenAll(takers);
-            Assert.InRange(budget.Count, 0, Math.Max(4, taken));
+            var acquiredCount = limit.SetMax(4);
+            await Task.WhenAll(acquireTasks);
+            Assert.InRange(limit.Count, 0, Math.Max(4, acquiredCount));
         }
     }
 }

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Pools;
 
 public sealed class FairSlotsTests
 {
-    private const long Memory = 10;
+    private const long WaitExpiry = 10;
 
     [Theory]
     [InlineData(300, 50, 60, 2)]
@@ -29,16 +29,16 @@ public sealed class FairSlotsTests
     }
 
     [Fact]
-    public void An_owner_with_more_waits_for_one_with_fewer_that_was_rejected()
+    public void A_freed_slot_goes_to_the_waiting_owner_that_has_fewer()
     {
         var slots = Create(limit: 10, owners: 0, guaranteed: 0);
         Fill(slots, 0, 9);
         Fill(slots, 1, 1);
         Assert.False(slots.TryAcquire(1, 0));
         slots.MarkWaiting(1, 0);
-        Assert.True(slots.TryFindVictim(1, 0, out var lender));
-        Assert.Equal(0, lender);
-        Assert.False(slots.TryFindVictim(1, Memory - 1, out _));
+        Assert.True(slots.TryFindVictim(1, 0, out var victim));
+        Assert.Equal(0, victim);
+        Assert.False(slots.TryFindVictim(1, WaitExpiry - 1, out _));
 
         slots.Release(0);
         Assert.False(slots.TryAcquire(0, 1));
@@ -48,7 +48,7 @@ public sealed class FairSlotsTests
 
         slots.MarkWaiting(1, 2);
         slots.Release(0);
-        Assert.True(slots.TryAcquire(0, 2 + Memory), "an owner that asks no more is forgotten");
+        Assert.True(slots.TryAcquire(0, 2 + WaitExpiry), "an owner that asks no more is forgotten");
     }
 
     [Fact]
@@ -105,9 +105,9 @@ public sealed class FairSlotsTests
                     var slots = Create(limit, demand.Length, guaranteed);
                     for (var round = 0; round < 200; round++)
                     {
-                        var now = round * (Memory / 2);
+                        var now = round * (WaitExpiry / 2);
                         for (var owner = 0; owner < demand.Length; owner++)
-                            Work(slots, owner, demand[owner], now);
+                            AcquireUpTo(slots, owner, demand[owner], now);
                     }
 
                     int[] counts = [.. Enumerable.Range(0, demand.Length).Select(slots.GetCount)];
@@ -121,16 +121,16 @@ public sealed class FairSlotsTests
                 }
             );
 
-    /// <summary>Takes the wanted places, and asks another owner to return one if none is free.</summary>
-    private static void Work(FairSlots<int> slots, int owner, int demand, long now)
+    /// <summary>Acquires the wanted slots, and asks another owner to return one if none is free.</summary>
+    private static void AcquireUpTo(FairSlots<int> slots, int owner, int demand, long now)
     {
         while (slots.GetCount(owner) < demand)
         {
             if (slots.TryAcquire(owner, now))
                 continue;
             slots.MarkWaiting(owner, now);
-            if (slots.TryFindVictim(owner, now, out var lender))
-                slots.Release(lender);
+            if (slots.TryFindVictim(owner, now, out var victim))
+                slots.Release(victim);
             if (!slots.TryAcquire(owner, now))
                 return;
         }
@@ -138,7 +138,7 @@ public sealed class FairSlotsTests
 
     private static FairSlots<int> Create(int limit, int owners, int guaranteed)
     {
-        FairSlots<int> slots = new(new ConnectionLimit(limit), Memory, owner => owner < owners);
+        FairSlots<int> slots = new(new ConnectionLimit(limit), WaitExpiry, owner => owner < owners);
         slots.Configure(owners, guaranteed);
         return slots;
     }

@@ -19,17 +19,17 @@ internal sealed class FakeServer : PooledServer
 /// </summary>
 internal sealed class FakePool : IPoolConstraints
 {
-    /// <summary>They only lend their numbers.</summary>
+    /// <summary>Reactors that are used only for their indexes.</summary>
     private static readonly IReadOnlyList<Reactor> s_reactors = new MemoryTransport(
         new MemorySettings { Reactors = 3 }
     ).Reactors;
 
-    private long _servers;
+    private long _lastServerId;
 
     internal FakePool(PoolerSettings settings, int reactors = 1) =>
-        State = new PoolScheduler(reactors, new PoolTime(1000), settings, this);
+        Scheduler = new PoolScheduler(reactors, new PoolTime(1000), settings, this);
 
-    internal PoolScheduler State { get; }
+    internal PoolScheduler Scheduler { get; }
 
     internal long Now { get; set; } = 1_000_000;
 
@@ -40,40 +40,44 @@ internal sealed class FakePool : IPoolConstraints
     public bool IsLimitExceeded { get; set; }
 
     /// <summary>The limit shared with other pools; each kind of server counts.</summary>
-    internal ConnectionLimit Budget { get; } = new(0);
+    internal ConnectionLimit SharedLimit { get; } = new(0);
 
-    /// <summary>Not zero: servers are opened too fast.</summary>
-    internal TimeSpan Pause { get; set; }
+    /// <summary>The delay that the rate limit imposes on opening a server, or zero for none.</summary>
+    internal TimeSpan RateLimitDelay { get; set; }
 
     public ConnectionLimit? TryYield(PooledServer server, bool isOnlyServer, bool hasWaiters, long now) => null;
 
     public SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority) =>
-        Pause > TimeSpan.Zero ? new SlotRejection(null, Pause)
-        : Budget.TryAcquire() ? null
-        : new SlotRejection(Budget, TimeSpan.Zero);
+        RateLimitDelay > TimeSpan.Zero ? new SlotRejection(null, RateLimitDelay)
+        : SharedLimit.TryAcquire() ? null
+        : new SlotRejection(SharedLimit, TimeSpan.Zero);
 
     public PooledServer CreateServer(int reactorIndex, Waiter? client) =>
         new FakeServer
         {
-            Id = ++_servers,
+            Id = ++_lastServerId,
             ReactorIndex = reactorIndex,
             ConnectedAt = Now,
-            DedicatedStartup = client is null ? null : [],
+            DedicatedStartupParameters = client is null ? null : [],
             IsListening = client?.Kind == ServerKind.Listening,
         };
 
-    internal static Waiter CreateWaiter(int home = 0, ServerKind kind = ServerKind.Shared, bool inLogin = false) =>
-        new(new Signal(s_reactors[home])) { Kind = kind, IsInLogin = inLogin };
+    internal static Waiter CreateWaiter(
+        int reactorIndex = 0,
+        ServerKind kind = ServerKind.Shared,
+        bool inLogin = false
+    ) => new(new Signal(s_reactors[reactorIndex])) { Kind = kind, IsInLogin = inLogin };
 
-    internal PoolDecision Acquire(Waiter client) => State.Acquire(client, Now);
+    internal PoolDecision Acquire(Waiter client) => Scheduler.Acquire(client, Now);
 
-    internal PoolDecision Next(bool withMinimum = true) => State.DecideNext(Now, withMinimum);
+    internal PoolDecision DecideNext(bool withMinimum = true) => Scheduler.DecideNext(Now, withMinimum);
 
-    internal PoolDecision Release(PooledServer server, int home = 0) => State.Release(server, home, Now);
+    internal PoolDecision Release(PooledServer server, int reactorIndex = 0) =>
+        Scheduler.Release(server, reactorIndex, Now);
 
-    internal IReadOnlyList<PoolDecision> OnHeartbeat() => State.OnHeartbeat(Now, hasClients: true);
+    internal IReadOnlyList<PoolDecision> OnHeartbeat() => Scheduler.OnHeartbeat(Now, hasClients: true);
 
-    /// <summary>The decision was to close a server: that is done.</summary>
+    /// <summary>Asserts that the decision is to close a server, and closes it.</summary>
     internal void Close(PoolDecision decision)
     {
         Assert.Equal(PoolAction.Close, decision.Action);
@@ -82,17 +86,17 @@ internal sealed class FakePool : IPoolConstraints
 
     internal void Close(PooledServer server)
     {
-        Assert.True(State.TryMarkClosed(server));
-        Budget.Release();
+        Assert.True(Scheduler.TryMarkClosed(server));
+        SharedLimit.Release();
     }
 
-    /// <summary>A client asks, a server is opened for it, and the client has it.</summary>
+    /// <summary>Opens a server for a new client and assigns it to that client.</summary>
     internal PooledServer OpenServer()
     {
         var client = CreateWaiter();
         var opened = Acquire(client);
         Assert.Equal(PoolAction.Open, opened.Action);
-        State.OnLoggedIn(opened.Server!);
+        Scheduler.OnLoggedIn(opened.Server!);
         Assert.Same(client, Release(opened.Server!, client.ReactorIndex).Client);
         return opened.Server!;
     }

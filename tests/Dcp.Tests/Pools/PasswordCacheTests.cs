@@ -21,7 +21,7 @@ public sealed class PasswordCacheTests
     private readonly PasswordCache _passwords;
     private readonly Lock _lock = new();
     private readonly Queue<TaskCompletionSource<PasswordResult>> _pendingRuns = [];
-    private readonly SemaphoreSlim _started = new(0);
+    private readonly SemaphoreSlim _runStarted = new(0);
 
     public PasswordCacheTests() =>
         _passwords = new PasswordCache(_clock, new PoolerLog(_lines, () => new LogSwitches(true, true, true)), Run);
@@ -29,15 +29,15 @@ public sealed class PasswordCacheTests
     [Fact]
     public async Task One_run_serves_all_logins_that_wait_for_it()
     {
-        var waiting = Enumerable.Range(0, 100).Select(_ => Get()).ToArray();
+        var loginTasks = Enumerable.Range(0, 100).Select(_ => Get()).ToArray();
         var other = Get("another host");
         await CompleteRunAsync("first");
         await CompleteRunAsync("second");
 
-        var passwords = await Task.WhenAll(waiting);
+        var passwords = await Task.WhenAll(loginTasks);
         Assert.Single(passwords.Distinct());
         Assert.NotEqual(passwords[0], await other);
-        Assert.Equal(0, _started.CurrentCount);
+        Assert.Equal(0, _runStarted.CurrentCount);
     }
 
     [Fact]
@@ -46,12 +46,12 @@ public sealed class PasswordCacheTests
         await GetFirstAsync("old");
         _clock.Advance(74);
         Assert.Equal("old", (await Get()).Password);
-        Assert.Equal(0, _started.CurrentCount);
+        Assert.Equal(0, _runStarted.CurrentCount);
 
         _clock.Advance(2);
         Assert.Equal("old", (await Get()).Password);
         await CompleteRunAsync("new");
-        await WaitUntilAsync("new");
+        await WaitForPasswordAsync("new");
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class PasswordCacheTests
 
         // Another login that failed with the old one is late: there is a new one already.
         Assert.Equal("new", (await Get(rejected: "old")).Password);
-        Assert.Equal(0, _started.CurrentCount);
+        Assert.Equal(0, _runStarted.CurrentCount);
     }
 
     [Fact]
@@ -84,15 +84,15 @@ public sealed class PasswordCacheTests
         await GetFirstAsync("old");
         _clock.Advance(80);
         _ = Get();
-        await FailAsync();
+        await FailRunAsync();
         await WaitUntilLoggedAsync("could not refresh the password for app/app: print failed: no network");
         Assert.Equal("old", (await Get()).Password);
-        Assert.Equal(0, _started.CurrentCount);
+        Assert.Equal(0, _runStarted.CurrentCount);
 
         _clock.Advance(11);
         Assert.Equal("old", (await Get()).Password);
         await CompleteRunAsync("new");
-        await WaitUntilAsync("new");
+        await WaitForPasswordAsync("new");
         await WaitUntilLoggedAsync("the password for app/app was refreshed");
     }
 
@@ -102,7 +102,7 @@ public sealed class PasswordCacheTests
         for (var i = 0; i < 3; i++)
         {
             var login = Get();
-            await FailAsync();
+            await FailRunAsync();
             Assert.Equal("print failed", (await login).Problem);
         }
 
@@ -113,7 +113,7 @@ public sealed class PasswordCacheTests
     public async Task After_a_fault_the_next_login_tries_again()
     {
         var login = Get();
-        await _started.WaitAsync(TestContext.Current.CancellationToken);
+        await _runStarted.WaitAsync(TestContext.Current.CancellationToken);
         lock (_lock)
             _pendingRuns.Dequeue().SetException(new IOException("no pipe"));
         Assert.Equal("print could not be run: no pipe", (await login).Detail);
@@ -151,23 +151,23 @@ public sealed class PasswordCacheTests
         TaskCompletionSource<PasswordResult> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
             _pendingRuns.Enqueue(result);
-        _started.Release();
+        _runStarted.Release();
         return result.Task;
     }
 
     private Task CompleteRunAsync(string password) => EndRunAsync(new PasswordResult(password));
 
-    private Task FailAsync() => EndRunAsync(PasswordResult.Failed("print failed", "no network"));
+    private Task FailRunAsync() => EndRunAsync(PasswordResult.Failed("print failed", "no network"));
 
     private async Task EndRunAsync(PasswordResult result)
     {
-        await _started.WaitAsync(TestContext.Current.CancellationToken);
+        await _runStarted.WaitAsync(TestContext.Current.CancellationToken);
         lock (_lock)
             _pendingRuns.Dequeue().SetResult(result);
     }
 
     /// <summary>The renewal runs on another thread.</summary>
-    private async Task WaitUntilAsync(string password)
+    private async Task WaitForPasswordAsync(string password)
     {
         while ((await Get()).Password != password)
             await Task.Delay(1, TestContext.Current.CancellationToken);

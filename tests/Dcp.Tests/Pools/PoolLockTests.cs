@@ -23,7 +23,7 @@ public sealed class PoolLockTests
     [InlineData(16)]
     [InlineData(1_000)]
     [InlineData(1_234_567_890)]
-    public void A_duration_is_known_within_a_sixteenth(long nanoseconds)
+    public void A_quantile_is_accurate_to_a_sixteenth(long nanoseconds)
     {
         PoolLockMeter meter = new();
         meter.OnExited((long)(nanoseconds * (System.Diagnostics.Stopwatch.Frequency / 1e9)));

@@ -5,49 +5,49 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Tests.Pools;
 
 /// <summary>
-/// A pool to which things happen by chance. Decisions are carried out as <see cref="Server.Pools.Pool"/> does it, and
-/// after each event the promises are checked.
+/// Applies random events to a pool. Decisions are carried out as <see cref="Server.Pools.Pool"/> does it, and
+/// after each event the invariants are checked.
 /// </summary>
 internal sealed class PoolRandomRun
 {
-    private const int Reactors = 3;
+    private const int ReactorCount = 3;
     private const int Limit = 4;
 
     private readonly FakePool _pool;
     private readonly bool _isAutoSized;
     private readonly HashSet<Waiter> _waiting = [];
-    private readonly Dictionary<PooledServer, Waiter> _held = [];
+    private readonly Dictionary<PooledServer, Waiter> _clientsByServer = [];
     private readonly List<(PooledServer Server, Waiter? Client)> _opening = [];
-    private readonly List<PooledServer> _checked = [];
+    private readonly List<PooledServer> _checking = [];
     private readonly List<PooledServer> _closing = [];
     private int _autoSize;
 
-    /// <param name="plan">Stands for the pool's settings.</param>
-    internal PoolRandomRun(int plan)
+    /// <param name="settingsSeed">A number from which the pool's settings are derived.</param>
+    internal PoolRandomRun(int settingsSeed)
     {
-        _isAutoSized = plan % 3 == 0;
+        _isAutoSized = settingsSeed % 3 == 0;
         _autoSize = _isAutoSized ? 2 : 0;
         var settings = PoolerSettings.Default with
         {
             PoolMode = PoolMode.Transaction,
-            DefaultPoolSize = _isAutoSized ? PoolerSettings.Auto : 1 + (plan % 5),
+            DefaultPoolSize = _isAutoSized ? PoolerSettings.Auto : 1 + (settingsSeed % 5),
             AutoPoolSizeMin = 1,
             AutoPoolSizeMax = 5,
-            ReservePoolSize = plan % 2,
+            ReservePoolSize = settingsSeed % 2,
             ReservePoolTimeout = TimeSpan.FromSeconds(1),
-            ServerRoundRobin = plan % 7 == 0,
-            ServerCheckQuery = plan % 4 == 0 ? "<empty>" : "",
+            ServerRoundRobin = settingsSeed % 7 == 0,
+            ServerCheckQuery = settingsSeed % 4 == 0 ? "<empty>" : "",
             ServerCheckDelay = TimeSpan.FromSeconds(2),
-            ServerLifetime = TimeSpan.FromSeconds(plan % 11 == 0 ? 0 : 20),
+            ServerLifetime = TimeSpan.FromSeconds(settingsSeed % 11 == 0 ? 0 : 20),
             ServerIdleTimeout = TimeSpan.FromSeconds(5),
         };
-        _pool = new FakePool(settings, Reactors) { MinServers = plan % 2 };
-        _pool.Budget.Max = plan % 6 == 0 ? Limit : 0;
+        _pool = new FakePool(settings, ReactorCount) { MinServers = settingsSeed % 2 };
+        _pool.SharedLimit.Max = settingsSeed % 6 == 0 ? Limit : 0;
         if (_isAutoSized)
-            _pool.State.SetAutoSize(_autoSize, 5);
+            _pool.Scheduler.SetAutoSize(_autoSize, 5);
     }
 
-    private PoolScheduler State => _pool.State;
+    private PoolScheduler Scheduler => _pool.Scheduler;
 
     internal void Run(int[] events)
     {
@@ -63,16 +63,16 @@ internal sealed class PoolRandomRun
         switch (eventKind)
         {
             case < 5:
-                Acquire(FakePool.CreateWaiter(selector % Reactors, Kind(selector)));
+                Acquire(FakePool.CreateWaiter(selector % ReactorCount, PickKind(selector)));
                 break;
-            case < 10 when Pick(_held.Keys, selector) is { } server:
+            case < 10 when Pick(_clientsByServer.Keys, selector) is { } server:
                 Release(server, selector);
                 break;
             case < 13 when _opening.Count > 0:
                 LogIn(_opening[selector % _opening.Count], selector % 5 == 0);
                 break;
-            case 13 when Pick(_checked, selector) is { } server:
-                _checked.Remove(server);
+            case 13 when Pick(_checking, selector) is { } server:
+                _checking.Remove(server);
                 if (selector % 4 == 0)
                     Close(server);
                 else
@@ -83,36 +83,37 @@ internal sealed class PoolRandomRun
                 Close(server);
                 break;
             case 15 when Pick(_waiting, selector) is { } client:
-                Assert.True(State.RemoveWaiter(client));
+                Assert.True(Scheduler.RemoveWaiter(client));
                 _waiting.Remove(client);
                 break;
             case 16:
                 _pool.Now += 10 * selector;
-                foreach (var decision in State.OnHeartbeat(_pool.Now, hasClients: true))
+                foreach (var decision in Scheduler.OnHeartbeat(_pool.Now, hasClients: true))
                     Apply(decision);
                 Grow();
                 break;
             case 17:
                 _pool.IsPaused = !_pool.IsPaused;
                 if (_pool.IsPaused)
-                    _closing.AddRange(State.MarkForClose(null, CloseReason.Paused));
+                    _closing.AddRange(Scheduler.MarkForClose(null, CloseReason.Paused));
                 Grow();
                 break;
             case 18:
-                Change(selector);
+                ResizeOrEvict(selector);
                 Grow();
                 break;
-            case 19 when Pick(Idle, selector) is { } server:
-                Apply(State.OnIdleServerLost(server, CloseReason.ServerLost, _pool.Now));
+            case 19 when Pick(IdleServers, selector) is { } server:
+                Apply(Scheduler.OnIdleServerLost(server, CloseReason.ServerLost, _pool.Now));
                 break;
             default:
                 break;
         }
     }
 
-    private IEnumerable<PooledServer> Idle => State.Servers.Where(server => server.State == ServerState.Idle);
+    private IEnumerable<PooledServer> IdleServers =>
+        Scheduler.Servers.Where(server => server.State == ServerState.Idle);
 
-    private static ServerKind Kind(int selector) =>
+    private static ServerKind PickKind(int selector) =>
         (selector % 16) switch
         {
             0 => ServerKind.Dedicated,
@@ -128,14 +129,14 @@ internal sealed class PoolRandomRun
     }
 
     /// <summary>Another size by a reload or by automatic sizing, or a server that another pool needs closed.</summary>
-    private void Change(int selector)
+    private void ResizeOrEvict(int selector)
     {
-        if (selector % 3 == 0 && State.EvictOldestIdle(CloseReason.EvictedForSize) is { } evicted)
+        if (selector % 3 == 0 && Scheduler.EvictOldestIdle(CloseReason.EvictedForSize) is { } evicted)
             _closing.Add(evicted);
         else if (_isAutoSized)
-            State.SetAutoSize(_autoSize = 1 + (selector % 5), 5);
+            Scheduler.SetAutoSize(_autoSize = 1 + (selector % 5), 5);
         else
-            State.Settings = State.Settings with { DefaultPoolSize = 1 + (selector % 5) };
+            Scheduler.Settings = Scheduler.Settings with { DefaultPoolSize = 1 + (selector % 5) };
     }
 
     private void Acquire(Waiter client)
@@ -148,22 +149,22 @@ internal sealed class PoolRandomRun
 
     private void Release(PooledServer server, int selector)
     {
-        var client = _held[server];
-        _held.Remove(server);
+        var client = _clientsByServer[server];
+        _clientsByServer.Remove(server);
         server.HasServed = true;
-        server.PendingCancels = selector % 10 == 0 ? 1 : 0;
+        server.PendingCancelCount = selector % 10 == 0 ? 1 : 0;
         ((FakeServer)server).IsAlive = selector % 10 != 1;
         Return(server, client.ReactorIndex);
-        if (server.PendingCancels == 0)
+        if (server.PendingCancelCount == 0)
             return;
-        server.PendingCancels = 0;
+        server.PendingCancelCount = 0;
         Return(server, client.ReactorIndex);
     }
 
     /// <summary>A server comes back on its own reactor, where one that is not wanted is closed at once.</summary>
-    private void Return(PooledServer server, int home)
+    private void Return(PooledServer server, int reactorIndex)
     {
-        var decision = _pool.Release(server, home);
+        var decision = _pool.Release(server, reactorIndex);
         if (decision.Action == PoolAction.Close)
             Close(server);
         else
@@ -182,17 +183,17 @@ internal sealed class PoolRandomRun
                     IsRejected: false,
                     IsUnreachable: true
                 );
-                State.OnLoginFailed(failure, TimeSpan.FromSeconds(1), _pool.Now);
+                Scheduler.OnLoginFailed(failure, TimeSpan.FromSeconds(1), _pool.Now);
             }
 
             Close(opened.Server);
             return;
         }
 
-        State.OnLoggedIn(opened.Server);
+        Scheduler.OnLoggedIn(opened.Server);
         if (opened.Client is not null)
         {
-            _held.Add(opened.Server, opened.Client);
+            _clientsByServer.Add(opened.Server, opened.Client);
             return;
         }
 
@@ -208,11 +209,11 @@ internal sealed class PoolRandomRun
 
     private void Grow()
     {
-        for (var steps = 0; Apply(_pool.Next()); steps++)
+        for (var steps = 0; Apply(_pool.DecideNext()); steps++)
             Assert.InRange(steps, 0, 100);
     }
 
-    /// <summary>True: there may be more to do.</summary>
+    /// <summary>Carries out a decision. Returns true if there may be more to do.</summary>
     private bool Apply(PoolDecision decision)
     {
         var server = decision.Server!;
@@ -220,15 +221,15 @@ internal sealed class PoolRandomRun
         {
             case PoolAction.Assign:
                 Assert.True(_waiting.Remove(decision.Client!), "it did not wait");
-                Assert.True(_held.TryAdd(server, decision.Client!), "somebody has it already");
+                Assert.True(_clientsByServer.TryAdd(server, decision.Client!), "somebody has it already");
                 Assert.False(_pool.IsPaused);
                 Assert.False(
-                    _isAutoSized && InUse > Math.Max(_autoSize, _held.Count - 1 + _opening.Count),
+                    _isAutoSized && InUseCount > Math.Max(_autoSize, _clientsByServer.Count - 1 + _opening.Count),
                     "too many in use"
                 );
                 return true;
             case PoolAction.Check:
-                _checked.Add(server);
+                _checking.Add(server);
                 return true;
             case PoolAction.Open:
                 if (decision.Client is { } client)
@@ -244,31 +245,34 @@ internal sealed class PoolRandomRun
         }
     }
 
-    private int InUse => State.Servers.Count() - State.CountInState(ServerState.Idle);
+    private int InUseCount => Scheduler.Servers.Count() - Scheduler.CountInState(ServerState.Idle);
 
     private void AssertWithinLimits(ServerKind kind)
     {
-        var max = _isAutoSized ? 5 : State.Settings.PoolSize + State.Settings.ReserveServers;
+        var max = _isAutoSized ? 5 : Scheduler.Settings.PoolSize + Scheduler.Settings.ReserveServers;
         if (kind != ServerKind.Listening)
-            Assert.InRange(State.Servers.Count(), 1, max);
-        if (_pool.Budget.Max > 0)
-            Assert.InRange(_pool.Budget.Count, 1, Limit);
+            Assert.InRange(Scheduler.Servers.Count(), 1, max);
+        if (_pool.SharedLimit.Max > 0)
+            Assert.InRange(_pool.SharedLimit.Count, 1, Limit);
     }
 
     private void AssertInvariants()
     {
-        PooledServer[] servers = [.. State.Servers.Concat(State.Listening)];
-        var known = _held.Keys.Concat(_opening.Select(opening => opening.Server)).Concat(_checked).Concat(_closing);
-        Assert.Equal(known.Concat(Idle).OrderBy(server => server.Id), servers.OrderBy(server => server.Id));
+        PooledServer[] servers = [.. Scheduler.Servers.Concat(Scheduler.ListeningServers)];
+        var known = _clientsByServer
+            .Keys.Concat(_opening.Select(opening => opening.Server))
+            .Concat(_checking)
+            .Concat(_closing);
+        Assert.Equal(known.Concat(IdleServers).OrderBy(server => server.Id), servers.OrderBy(server => server.Id));
         for (var state = ServerState.New; state < ServerState.Closed; state++)
-            Assert.Equal(State.Servers.Count(server => server.State == state), State.CountInState(state));
-        Assert.Equal(servers.Length, _pool.Budget.Count);
-        Assert.Equal(_waiting.Count(client => client.Kind != ServerKind.Listening), State.WaitingCount);
+            Assert.Equal(Scheduler.Servers.Count(server => server.State == state), Scheduler.CountInState(state));
+        Assert.Equal(servers.Length, _pool.SharedLimit.Count);
+        Assert.Equal(_waiting.Count(client => client.Kind != ServerKind.Listening), Scheduler.WaitingCount);
 
-        var mayServe = !_pool.IsPaused && !(_isAutoSized && InUse >= _autoSize);
-        if (mayServe && State.HasWaiters && Idle.Any())
+        var mayServe = !_pool.IsPaused && !(_isAutoSized && InUseCount >= _autoSize);
+        if (mayServe && Scheduler.HasWaiters && IdleServers.Any())
             Assert.True(
-                _checked.Count >= _waiting.Count(client => client.Kind == ServerKind.Shared),
+                _checking.Count >= _waiting.Count(client => client.Kind == ServerKind.Shared),
                 "it waits in vain"
             );
     }

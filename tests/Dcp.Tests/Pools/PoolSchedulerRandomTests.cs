@@ -9,5 +9,5 @@ public sealed class PoolSchedulerRandomTests
     public void No_order_of_events_breaks_an_invariant() =>
         Gen.Select(Gen.Int[0, 999], Gen.Int[0, 9999].Array[1, 150])
             .Seeded()
-            .Sample((plan, events) => new PoolRandomRun(plan).Run(events), iter: 1000);
+            .Sample((settingsSeed, events) => new PoolRandomRun(settingsSeed).Run(events), iter: 1000);
 }

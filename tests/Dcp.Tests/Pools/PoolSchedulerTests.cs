@@ -51,8 +51,8 @@ public sealed class PoolSchedulerTests
         pool.Release(local, 0);
         pool.Release(remote, 1);
 
-        Assert.Same(local, pool.Acquire(FakePool.CreateWaiter(home: 0)).Server);
-        Assert.Same(remote, pool.Acquire(FakePool.CreateWaiter(home: 0)).Server);
+        Assert.Same(local, pool.Acquire(FakePool.CreateWaiter(reactorIndex: 0)).Server);
+        Assert.Same(remote, pool.Acquire(FakePool.CreateWaiter(reactorIndex: 0)).Server);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class PoolSchedulerTests
         pool.Release(remote, 1);
         pool.Release(local, 0);
 
-        Assert.Same(remote, pool.Acquire(FakePool.CreateWaiter(home: 0)).Server);
+        Assert.Same(remote, pool.Acquire(FakePool.CreateWaiter(reactorIndex: 0)).Server);
     }
 
     [Fact]
@@ -85,8 +85,8 @@ public sealed class PoolSchedulerTests
     {
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 }, reactors: 2);
         var server = pool.OpenServer();
-        var remoteClient = FakePool.CreateWaiter(home: 1);
-        Waiter[] local = [.. Enumerable.Range(0, 4).Select(_ => FakePool.CreateWaiter(home: 0))];
+        var remoteClient = FakePool.CreateWaiter(reactorIndex: 1);
+        Waiter[] local = [.. Enumerable.Range(0, 4).Select(_ => FakePool.CreateWaiter(reactorIndex: 0))];
         pool.Acquire(remoteClient);
         foreach (var client in local)
             pool.Acquire(client);
@@ -105,8 +105,8 @@ public sealed class PoolSchedulerTests
         foreach (var client in clients)
             pool.Acquire(client);
 
-        Assert.True(pool.State.RemoveWaiter(clients[1]));
-        Assert.False(pool.State.RemoveWaiter(clients[1]));
+        Assert.True(pool.Scheduler.RemoveWaiter(clients[1]));
+        Assert.False(pool.Scheduler.RemoveWaiter(clients[1]));
 
         Assert.Same(clients[0], pool.Release(server).Client);
         Assert.Same(clients[2], pool.Release(server).Client);
@@ -122,10 +122,10 @@ public sealed class PoolSchedulerTests
         pool.Acquire(second);
         pool.Release(server);
         pool.Close(server);
-        pool.State.Requeue(first);
+        pool.Scheduler.Requeue(first);
 
-        var next = pool.Next();
-        pool.State.OnLoggedIn(next.Server!);
+        var next = pool.DecideNext();
+        pool.Scheduler.OnLoggedIn(next.Server!);
 
         Assert.Same(first, pool.Release(next.Server!).Client);
     }
@@ -138,7 +138,7 @@ public sealed class PoolSchedulerTests
         pool.Acquire(FakePool.CreateWaiter());
 
         Assert.Equal(PoolAction.Open, pool.Acquire(FakePool.CreateWaiter()).Action);
-        Assert.Equal(PoolReason.EnoughPending, pool.Next(withMinimum: false).Reason);
+        Assert.Equal(PoolReason.EnoughPending, pool.DecideNext(withMinimum: false).Reason);
     }
 
     [Fact]
@@ -148,11 +148,11 @@ public sealed class PoolSchedulerTests
         var first = pool.Acquire(FakePool.CreateWaiter());
         for (var i = 0; i < 9; i++)
             Assert.Equal(PoolReason.LoginBackoff, pool.Acquire(FakePool.CreateWaiter()).Reason);
-        pool.State.OnLoggedIn(first.Server!);
+        pool.Scheduler.OnLoggedIn(first.Server!);
         pool.Release(first.Server!);
 
-        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal(PoolAction.Open, pool.Next().Action));
-        Assert.Equal(PoolReason.LoginBackoff, pool.Next().Reason);
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal(PoolAction.Open, pool.DecideNext().Action));
+        Assert.Equal(PoolReason.LoginBackoff, pool.DecideNext().Reason);
     }
 
     [Fact]
@@ -170,12 +170,12 @@ public sealed class PoolSchedulerTests
         pool.Acquire(FakePool.CreateWaiter());
         pool.Acquire(FakePool.CreateWaiter());
         pool.Now += 2999;
-        Assert.Equal(PoolReason.Full, pool.Next(withMinimum: false).Reason);
+        Assert.Equal(PoolReason.Full, pool.DecideNext(withMinimum: false).Reason);
         pool.Now++;
 
-        var opened = pool.Next();
+        var opened = pool.DecideNext();
         Assert.Equal((PoolAction.Open, PoolReason.UsingReserve), (opened.Action, opened.Reason));
-        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
     }
 
     [Fact]
@@ -191,10 +191,10 @@ public sealed class PoolSchedulerTests
         );
         var (first, second) = (pool.OpenServer(), pool.OpenServer());
 
-        var closing = pool.Release(first);
+        var closeDecision = pool.Release(first);
 
-        Assert.Equal(CloseReason.AboveSize, closing.CloseReason);
-        pool.Close(closing);
+        Assert.Equal(CloseReason.AboveSize, closeDecision.CloseReason);
+        pool.Close(closeDecision);
         Assert.Equal(PoolAction.MakeIdle, pool.Release(second).Action);
     }
 
@@ -203,19 +203,19 @@ public sealed class PoolSchedulerTests
     {
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 5 }) { MinServers = 2 };
         var servers = pool.OpenIdleServers(1);
-        Assert.Equal(PoolAction.Wait, pool.Next(withMinimum: false).Action);
-        var opened = pool.Next();
+        Assert.Equal(PoolAction.Wait, pool.DecideNext(withMinimum: false).Action);
+        var opened = pool.DecideNext();
         Assert.Equal((PoolAction.Open, PoolReason.BelowMinimum), (opened.Action, opened.Reason));
-        pool.State.OnLoggedIn(opened.Server!);
+        pool.Scheduler.OnLoggedIn(opened.Server!);
         pool.Release(opened.Server!);
-        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
         pool.Now += 700_000;
         Assert.Empty(pool.OnHeartbeat());
 
         pool.MinServers = 1;
 
-        var closing = Assert.Single(pool.OnHeartbeat());
-        Assert.Equal((servers[0], CloseReason.IdleTimeout), (closing.Server, closing.CloseReason));
+        var closeDecision = Assert.Single(pool.OnHeartbeat());
+        Assert.Equal((servers[0], CloseReason.IdleTimeout), (closeDecision.Server, closeDecision.CloseReason));
     }
 
     [Fact]
@@ -223,12 +223,12 @@ public sealed class PoolSchedulerTests
     {
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 5 }) { MinServers = 3 };
         pool.OpenIdleServers(2);
-        pool.Budget.Max = 2;
+        pool.SharedLimit.Max = 2;
 
-        var decision = pool.Next();
+        var decision = pool.DecideNext();
 
         Assert.Equal((PoolAction.Wait, PoolReason.SharedLimitReached), (decision.Action, decision.Reason));
-        Assert.Equal(2, pool.State.CountInState(ServerState.Idle));
+        Assert.Equal(2, pool.Scheduler.CountInState(ServerState.Idle));
     }
 
     [Fact]
@@ -236,12 +236,12 @@ public sealed class PoolSchedulerTests
     {
         FakePool pool = new(s_poolOfTwo) { MinServers = 1 };
         var server = Assert.Single(pool.OpenIdleServers(1));
-        var lost = pool.State.OnIdleServerLost(server, CloseReason.ServerLost, pool.Now);
+        var lost = pool.Scheduler.OnIdleServerLost(server, CloseReason.ServerLost, pool.Now);
         pool.Close(lost);
-        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
         pool.Now += (long)lost.RetryDelay.TotalMilliseconds;
 
-        Assert.Equal(PoolReason.BelowMinimum, pool.Next().Reason);
+        Assert.Equal(PoolReason.BelowMinimum, pool.DecideNext().Reason);
     }
 
     [Fact]
@@ -271,10 +271,10 @@ public sealed class PoolSchedulerTests
     public void Jitter_closes_servers_earlier_and_not_together()
     {
         PooledServer[] servers = [.. Enumerable.Range(1, 100).Select(id => new FakeServer { Id = id })];
-        var shares = servers.Select(server => server.GetJitteredLifetime(1000, jitter: 20)).Order().ToArray();
+        var lifetimes = servers.Select(server => server.GetJitteredLifetime(1000, jitterPercent: 20)).Order().ToArray();
 
-        Assert.All(shares, share => Assert.InRange(share, 800, 1000));
-        Assert.All(shares.Zip(shares.Skip(1)), pair => Assert.InRange(pair.Second - pair.First, 0, 5));
+        Assert.All(lifetimes, lifetime => Assert.InRange(lifetime, 800, 1000));
+        Assert.All(lifetimes.Zip(lifetimes.Skip(1)), pair => Assert.InRange(pair.Second - pair.First, 0, 5));
     }
 
     [Fact]
@@ -300,13 +300,13 @@ public sealed class PoolSchedulerTests
         );
         var server = Assert.Single(pool.OpenIdleServers(1));
         pool.Now += 30_000;
-        Assert.Equal(1, pool.State.CountNeedingCheck(pool.Now));
+        Assert.Equal(1, pool.Scheduler.CountNeedingCheck(pool.Now));
         var client = FakePool.CreateWaiter();
 
         var check = pool.Acquire(client);
 
         Assert.Equal((PoolAction.Check, server), (check.Action, check.Server));
-        Assert.Equal(PoolReason.EnoughPending, pool.Next(withMinimum: false).Reason);
+        Assert.Equal(PoolReason.EnoughPending, pool.DecideNext(withMinimum: false).Reason);
         Assert.Same(client, pool.Release(server).Client);
     }
 
@@ -319,26 +319,26 @@ public sealed class PoolSchedulerTests
 
         pool.Close(server);
 
-        Assert.Equal(PoolAction.Open, pool.Next().Action);
+        Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
     }
 
     [Fact]
     public void Reaching_a_shared_limit_evicts_servers_of_other_pools()
     {
         FakePool pool = new(s_poolOfTwo);
-        pool.Budget.Max = 1;
+        pool.SharedLimit.Max = 1;
         pool.OpenServer();
 
         var decision = pool.Acquire(FakePool.CreateWaiter());
 
-        Assert.Equal((PoolAction.Evict, pool.Budget), (decision.Action, decision.Limit));
-        pool.Budget.Max = 2;
-        Assert.Equal(PoolAction.Open, pool.Next().Action);
-        Assert.Equal(2, pool.Budget.Count);
+        Assert.Equal((PoolAction.Evict, pool.SharedLimit), (decision.Action, decision.Limit));
+        pool.SharedLimit.Max = 2;
+        Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
+        Assert.Equal(2, pool.SharedLimit.Count);
     }
 
     [Fact]
-    public void Above_a_limit_of_all_nodes_a_server_that_is_released_is_closed()
+    public void Above_a_cluster_wide_limit_a_released_server_is_closed()
     {
         FakePool pool = new(s_poolOfTwo);
         var server = pool.OpenServer();
@@ -350,15 +350,15 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void Opening_servers_too_fast_causes_one_pause()
     {
-        FakePool pool = new(s_poolOfTwo) { Pause = TimeSpan.FromMilliseconds(100) };
+        FakePool pool = new(s_poolOfTwo) { RateLimitDelay = TimeSpan.FromMilliseconds(100) };
         var firstDecision = pool.Acquire(FakePool.CreateWaiter());
-        var secondDecision = pool.Next();
+        var secondDecision = pool.DecideNext();
 
-        Assert.Equal((PoolReason.RateLimited, pool.Pause), (firstDecision.Reason, firstDecision.RetryDelay));
+        Assert.Equal((PoolReason.RateLimited, pool.RateLimitDelay), (firstDecision.Reason, firstDecision.RetryDelay));
         Assert.Equal((PoolReason.RateLimited, TimeSpan.Zero), (secondDecision.Reason, secondDecision.RetryDelay));
-        pool.State.OnRetryDelayElapsed();
-        pool.Pause = TimeSpan.Zero;
-        Assert.Equal(PoolAction.Open, pool.Next().Action);
+        pool.Scheduler.OnRetryDelayElapsed();
+        pool.RateLimitDelay = TimeSpan.Zero;
+        Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
     }
 
     [Fact]
@@ -368,18 +368,18 @@ public sealed class PoolSchedulerTests
         var (busy, idle) = (pool.OpenServer(), pool.OpenServer());
         pool.Release(idle);
         pool.IsPaused = true;
-        Assert.Equal([idle], pool.State.MarkForClose(null, CloseReason.Paused));
+        Assert.Equal([idle], pool.Scheduler.MarkForClose(null, CloseReason.Paused));
         pool.Close(idle);
         Assert.Equal(PoolReason.Paused, pool.Acquire(FakePool.CreateWaiter()).Reason);
         pool.Close(pool.Release(busy));
 
         pool.IsPaused = false;
 
-        Assert.Equal(PoolAction.Open, pool.Next().Action);
+        Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
     }
 
     [Fact]
-    public void Servers_leave_a_target_and_the_others_stay()
+    public void Only_the_servers_of_a_given_target_are_marked_for_close()
     {
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 4 });
         var servers = pool.OpenIdleServers(4);
@@ -387,9 +387,9 @@ public sealed class PoolSchedulerTests
         servers[0].TargetState = servers[3].TargetState = target;
         pool.Acquire(FakePool.CreateWaiter());
 
-        Assert.Equal([servers[0]], pool.State.MarkForClose(target, CloseReason.HostDown));
+        Assert.Equal([servers[0]], pool.Scheduler.MarkForClose(target, CloseReason.HostDown));
         Assert.Equal("target is down", pool.Release(servers[3]).Reason);
-        Assert.Equal(2, pool.State.CountInState(ServerState.Idle));
+        Assert.Equal(2, pool.Scheduler.CountInState(ServerState.Idle));
     }
 
     [Fact]
@@ -401,16 +401,16 @@ public sealed class PoolSchedulerTests
         servers[0].TargetState = servers[1].TargetState = target;
         pool.Acquire(FakePool.CreateWaiter());
 
-        Assert.Same(servers[0], pool.State.RebalanceOne(target, onlyIdle: true)?.Server);
-        Assert.Null(pool.State.RebalanceOne(target, onlyIdle: true));
-        Assert.Equal(PoolAction.Wait, pool.State.RebalanceOne(target, onlyIdle: false)?.Action);
-        Assert.Null(pool.State.RebalanceOne(target, onlyIdle: false));
-        Assert.Equal(2, pool.State.CountRebalancing(target));
+        Assert.Same(servers[0], pool.Scheduler.RebalanceOne(target, onlyIdle: true)?.Server);
+        Assert.Null(pool.Scheduler.RebalanceOne(target, onlyIdle: true));
+        Assert.Equal(PoolAction.Wait, pool.Scheduler.RebalanceOne(target, onlyIdle: false)?.Action);
+        Assert.Null(pool.Scheduler.RebalanceOne(target, onlyIdle: false));
+        Assert.Equal(2, pool.Scheduler.CountRebalancing(target));
 
         pool.Close(servers[0]);
-        var successor = pool.Next();
+        var successor = pool.DecideNext();
         Assert.Equal((PoolAction.Open, PoolReason.Replacement), (successor.Action, successor.Reason));
-        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
         Assert.Equal(CloseReason.Rebalanced, pool.Release(servers[1]).CloseReason);
     }
 
@@ -426,9 +426,9 @@ public sealed class PoolSchedulerTests
                 AutoPoolSizeMax = 60,
             }
         );
-        pool.State.SetAutoSize(3, 4);
+        pool.Scheduler.SetAutoSize(3, 4);
         PooledServer[] servers = [pool.OpenServer(), pool.OpenServer(), pool.OpenServer()];
-        pool.State.SetAutoSize(1, 4);
+        pool.Scheduler.SetAutoSize(1, 4);
         var client = FakePool.CreateWaiter();
         Assert.Equal(PoolAction.Wait, pool.Acquire(client).Action);
 
@@ -436,8 +436,8 @@ public sealed class PoolSchedulerTests
         Assert.Equal(PoolAction.MakeIdle, pool.Release(servers[1]).Action);
         Assert.Same(client, pool.Release(servers[2]).Client);
         pool.Acquire(FakePool.CreateWaiter());
-        pool.State.SetAutoSize(2, 4);
-        Assert.Equal(PoolAction.Assign, pool.Next().Action);
+        pool.Scheduler.SetAutoSize(2, 4);
+        Assert.Equal(PoolAction.Assign, pool.DecideNext().Action);
     }
 
     [Fact]
@@ -447,20 +447,20 @@ public sealed class PoolSchedulerTests
         var opened = pool.Acquire(FakePool.CreateWaiter());
         foreach (var expected in (int[])[200, 400, 800, 1000, 1000])
         {
-            var failed = pool.State.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
+            var failed = pool.Scheduler.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
             Assert.Equal((PoolAction.Wait, expected), (failed.Action, failed.RetryDelay.TotalMilliseconds));
             pool.Close(opened.Server!);
             pool.Now += expected - 1;
-            Assert.Equal(PoolReason.LoginBackoff, pool.Next().Reason);
+            Assert.Equal(PoolReason.LoginBackoff, pool.DecideNext().Reason);
             pool.Now++;
-            opened = pool.Next();
+            opened = pool.DecideNext();
             Assert.Equal(PoolAction.Open, opened.Action);
         }
 
         pool.Close(opened.Server!);
-        pool.State.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
-        pool.State.ClearLoginFailure();
-        Assert.Equal(PoolAction.Open, pool.Next().Action);
+        pool.Scheduler.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
+        pool.Scheduler.ClearLoginFailure();
+        Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
     }
 
     [Fact]
@@ -471,20 +471,20 @@ public sealed class PoolSchedulerTests
         var opened = pool.Acquire(FakePool.CreateWaiter());
         Assert.Equal(
             PoolAction.Wait,
-            pool.State.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
+            pool.Scheduler.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
         );
         pool.Close(opened.Server!);
         pool.Close(server);
 
         Assert.Equal(
             PoolAction.Fail,
-            pool.State.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
+            pool.Scheduler.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
         );
         var login = FakePool.CreateWaiter(inLogin: true);
         Assert.Equal(PoolAction.Fail, pool.Acquire(login).Action);
         Assert.Contains("wrong password", login.Failure!.Message, StringComparison.Ordinal);
         Assert.Equal(PoolAction.Wait, pool.Acquire(FakePool.CreateWaiter()).Action);
-        Assert.Equal(2, pool.State.RemoveWaiters(onlyInLogin: false).Count);
+        Assert.Equal(2, pool.Scheduler.RemoveWaiters(onlyInLogin: false).Count);
     }
 
     [Fact]
@@ -494,11 +494,11 @@ public sealed class PoolSchedulerTests
         var server = pool.OpenServer();
         var client = FakePool.CreateWaiter();
         pool.Acquire(client);
-        server.PendingCancels = 1;
+        server.PendingCancelCount = 1;
         Assert.Equal(PoolAction.Wait, pool.Release(server).Action);
         Assert.Equal(ServerState.BeingCanceled, server.State);
 
-        server.PendingCancels = 0;
+        server.PendingCancelCount = 0;
 
         Assert.Same(client, pool.Release(server).Client);
     }
@@ -510,12 +510,12 @@ public sealed class PoolSchedulerTests
         var servers = pool.OpenIdleServers(2);
         var client = FakePool.CreateWaiter(kind: ServerKind.Dedicated);
 
-        var closing = pool.Acquire(client);
+        var closeDecision = pool.Acquire(client);
 
-        Assert.Equal((servers[0], CloseReason.EvictedForSize), (closing.Server, closing.CloseReason));
-        Assert.Equal(PoolAction.Wait, pool.Next().Action);
-        pool.Close(closing);
-        Assert.Same(client, pool.Next().Client);
+        Assert.Equal((servers[0], CloseReason.EvictedForSize), (closeDecision.Server, closeDecision.CloseReason));
+        Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
+        pool.Close(closeDecision);
+        Assert.Same(client, pool.DecideNext().Client);
     }
 
     [Fact]
@@ -535,16 +535,16 @@ public sealed class PoolSchedulerTests
 
         pool.Close(pool.Release(server));
 
-        var opened = pool.Next();
+        var opened = pool.DecideNext();
         Assert.Same(dedicated, opened.Client);
-        pool.State.OnLoggedIn(opened.Server!);
+        pool.Scheduler.OnLoggedIn(opened.Server!);
         Assert.Equal(CloseReason.ClientLeft, pool.Release(opened.Server!).CloseReason);
         pool.Close(opened.Server!);
-        Assert.Equal(PoolAction.Open, pool.Next().Action);
+        Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
     }
 
     [Fact]
-    public void A_server_that_listens_does_not_count_under_the_size()
+    public void A_LISTEN_server_does_not_count_against_the_pool_size()
     {
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
         pool.OpenServer();
@@ -553,8 +553,8 @@ public sealed class PoolSchedulerTests
         var opened = pool.Acquire(listener);
 
         Assert.Equal((PoolAction.Open, listener), (opened.Action, opened.Client));
-        Assert.Single(pool.State.Servers);
-        Assert.Single(pool.State.Listening);
+        Assert.Single(pool.Scheduler.Servers);
+        Assert.Single(pool.Scheduler.ListeningServers);
     }
 
     [Fact]
@@ -564,7 +564,7 @@ public sealed class PoolSchedulerTests
         var server = Assert.Single(pool.OpenIdleServers(1));
 
         Assert.Throws<InvalidOperationException>(() =>
-            pool.State.OnLoggedIn(pool.Acquire(FakePool.CreateWaiter()).Server!)
+            pool.Scheduler.OnLoggedIn(pool.Acquire(FakePool.CreateWaiter()).Server!)
         );
         Assert.Equal(ServerState.Active, server.State);
     }
@@ -573,15 +573,15 @@ public sealed class PoolSchedulerTests
     public void A_pool_without_clients_and_servers_is_unused()
     {
         FakePool pool = new(s_poolOfTwo);
-        pool.State.OnHeartbeat(pool.Now, hasClients: true);
-        Assert.Null(pool.State.UnusedSince);
-        pool.State.OnHeartbeat(pool.Now, hasClients: false);
-        pool.State.OnHeartbeat(pool.Now + 5, hasClients: false);
-        Assert.Equal(pool.Now, pool.State.UnusedSince);
+        pool.Scheduler.OnHeartbeat(pool.Now, hasClients: true);
+        Assert.Null(pool.Scheduler.UnusedSince);
+        pool.Scheduler.OnHeartbeat(pool.Now, hasClients: false);
+        pool.Scheduler.OnHeartbeat(pool.Now + 5, hasClients: false);
+        Assert.Equal(pool.Now, pool.Scheduler.UnusedSince);
 
-        pool.State.Touch();
+        pool.Scheduler.Touch();
 
-        Assert.Null(pool.State.UnusedSince);
+        Assert.Null(pool.Scheduler.UnusedSince);
     }
 
     private static TargetState CreateTarget() =>

@@ -6,7 +6,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Pools;
 
 /// <summary>
-/// Descriptions of a pipeline by a <see cref="ReplyQueue"/>, and the number of requests that it reads for them.
+/// Tests the state that a <see cref="ReplyQueue"/> reports for a pipeline, and the cost of computing it.
 /// </summary>
 public sealed class ReplyQueuePipelineTests
 {
@@ -19,7 +19,7 @@ public sealed class ReplyQueuePipelineTests
     private static readonly PendingRequest s_sync = new() { Request = Request.Sync };
     private static readonly PendingRequest s_copyEnd = new() { Request = Request.CopyEnd };
 
-    /// <summary>All that is different to a queue.</summary>
+    /// <summary>One request of each kind that the queue distinguishes.</summary>
     private static readonly PendingRequest[] s_kinds =
     [
         s_query,
@@ -62,12 +62,14 @@ public sealed class ReplyQueuePipelineTests
             "one batch" => [s_parse],
             _ => [s_execute, s_sync, s_copyEnd, s_sync],
         };
-        var few = CountVisits(unit, 1000);
-        var many = CountVisits(unit, 10_000);
-        Assert.True(many <= (12 * few) + 100, $"{few} for 1000, {many} for 10,000");
+        var shortVisits = CountVisits(unit, 1000);
+        var longVisits = CountVisits(unit, 10_000);
+        Assert.True(longVisits <= (12 * shortVisits) + 100, $"{shortVisits} for 1000, {longVisits} for 10,000");
     }
 
-    /// <summary>Everything is sent before the first response, and everything asked each time.</summary>
+    /// <summary>
+    /// Sends all requests before the first response, and reads the queue's whole state after each step.
+    /// </summary>
     private static long CountVisits(PendingRequest[] unit, int times)
     {
         ReplyQueue queue = new();
@@ -76,24 +78,24 @@ public sealed class ReplyQueuePipelineTests
             foreach (var request in unit)
             {
                 queue.OnSent(request);
-                QueryAll(queue);
+                ReadAllState(queue);
             }
         }
 
         queue.OnSent(s_sync);
         while (queue.Count > 0)
         {
-            if (unit.Contains(s_copyEnd) && queue.First == Request.Execute)
+            if (unit.Contains(s_copyEnd) && queue.FirstRequest == Request.Execute)
                 Assert.True(queue.OnResponse(BackendCode.CopyInResponse));
             RespondToFirst(queue);
-            QueryAll(queue);
+            ReadAllState(queue);
         }
 
         Assert.True(queue.IsInSync);
         return queue.ScanCount;
     }
 
-    private static void QueryAll(ReplyQueue queue)
+    private static void ReadAllState(ReplyQueue queue)
     {
         QueueState.From(queue);
         queue.HasPendingChange("another"u8, null, anyStatement: false);
@@ -147,7 +149,7 @@ public sealed class ReplyQueuePipelineTests
     {
         if (queue.TryDequeueSynthetic(out _))
             return;
-        var response = queue.First switch
+        var response = queue.FirstRequest switch
         {
             Request.Parse => BackendCode.ParseComplete,
             Request.Bind => BackendCode.BindComplete,
@@ -155,10 +157,10 @@ public sealed class ReplyQueuePipelineTests
             Request.FunctionCall => BackendCode.FunctionCallResponse,
             _ => BackendCode.CommandComplete,
         };
-        var isEnd = queue.First is Request.Query or Request.FunctionCall or Request.Sync;
-        if (queue.First != Request.Sync)
+        var endsWithReady = queue.FirstRequest is Request.Query or Request.FunctionCall or Request.Sync;
+        if (queue.FirstRequest != Request.Sync)
             Assert.True(queue.OnResponse(response));
-        if (isEnd)
+        if (endsWithReady)
             Assert.True(queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 

@@ -10,20 +10,20 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_simple_query_is_in_sync_again_after_ready_for_query()
     {
-        Sent(Request.Query);
+        Send(Request.Query);
         Assert.False(_queue.IsInSync);
-        Received(BackendCode.RowDescription, BackendCode.DataRow, BackendCode.CommandComplete);
+        Receive(BackendCode.RowDescription, BackendCode.DataRow, BackendCode.CommandComplete);
         Assert.False(_queue.IsInSync);
-        Ready(TransactionStatus.Idle);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void An_open_transaction_is_not_in_sync()
     {
-        Sent(Request.Query);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.InTransaction);
+        Send(Request.Query);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.InTransaction);
         Assert.False(_queue.IsBusy);
         Assert.False(_queue.IsInSync);
     }
@@ -31,8 +31,8 @@ public sealed class ReplyQueueTests
     [Fact]
     public void An_extended_batch_without_sync_is_busy_even_when_all_is_answered()
     {
-        Sent(Request.Parse, Request.Bind, Request.Describe, Request.Execute);
-        Received(
+        Send(Request.Parse, Request.Bind, Request.Describe, Request.Execute);
+        Receive(
             BackendCode.ParseComplete,
             BackendCode.BindComplete,
             BackendCode.RowDescription,
@@ -41,45 +41,45 @@ public sealed class ReplyQueueTests
         );
         Assert.Equal(0, _queue.Count);
         Assert.True(_queue.IsBusy);
-        Sent(Request.Sync);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Sync);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void Two_pipelined_batches_need_two_ready_for_query()
     {
-        Sent(Request.Parse, Request.Sync, Request.Parse, Request.Sync);
-        Received(BackendCode.ParseComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Parse, Request.Sync, Request.Parse, Request.Sync);
+        Receive(BackendCode.ParseComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsBusy);
-        Received(BackendCode.ParseComplete);
-        Ready(TransactionStatus.Idle);
+        Receive(BackendCode.ParseComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void An_error_skips_the_requests_up_to_the_sync()
     {
-        Sent(Request.Parse, Request.Bind, Request.Execute, Request.Sync, Request.Query);
-        Received(BackendCode.ErrorResponse);
-        Ready(TransactionStatus.Idle);
-        Assert.Equal(Request.Query, _queue.First);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Parse, Request.Bind, Request.Execute, Request.Sync, Request.Query);
+        Receive(BackendCode.ErrorResponse);
+        ReceiveReady(TransactionStatus.Idle);
+        Assert.Equal(Request.Query, _queue.FirstRequest);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void After_an_error_everything_up_to_the_next_sync_goes_unanswered()
     {
-        Sent(Request.Parse);
-        Received(BackendCode.ErrorResponse);
-        Sent(Request.Bind, Request.Query, Request.Execute);
+        Send(Request.Parse);
+        Receive(BackendCode.ErrorResponse);
+        Send(Request.Bind, Request.Query, Request.Execute);
         Assert.Equal(0, _queue.Count);
         Assert.True(_queue.IsBusy);
-        Sent(Request.Sync);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Sync);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
@@ -88,7 +88,7 @@ public sealed class ReplyQueueTests
     {
         Assert.False(_queue.OnResponse(BackendCode.CommandComplete));
         Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
-        Sent(Request.Parse);
+        Send(Request.Parse);
         Assert.False(_queue.OnResponse(BackendCode.BindComplete));
     }
 
@@ -104,8 +104,8 @@ public sealed class ReplyQueueTests
     [Fact]
     public void An_unsolicited_error_completes_no_later_request()
     {
-        Received(BackendCode.ErrorResponse);
-        Sent(Request.Query);
+        Receive(BackendCode.ErrorResponse);
+        Send(Request.Query);
         Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 
@@ -121,53 +121,53 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_describe_of_a_statement_is_answered_by_its_parameters_and_its_rows()
     {
-        Sent(Request.Describe, Request.Sync);
-        Received(BackendCode.ParameterDescription, BackendCode.NoData);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Describe, Request.Sync);
+        Receive(BackendCode.ParameterDescription, BackendCode.NoData);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void A_simple_copy_in_ends_with_its_ready_for_query()
     {
-        Sent(Request.Query);
-        Received(BackendCode.CopyInResponse);
-        Sent(Request.CopyEnd);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Query);
+        Receive(BackendCode.CopyInResponse);
+        Send(Request.CopyEnd);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void A_sync_sent_before_the_copy_was_known_is_swallowed_by_it()
     {
-        Sent(Request.Parse, Request.Bind, Request.Execute, Request.Sync);
-        Received(BackendCode.ParseComplete, BackendCode.BindComplete, BackendCode.CopyInResponse);
-        Sent(Request.CopyEnd, Request.Sync);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Parse, Request.Bind, Request.Execute, Request.Sync);
+        Receive(BackendCode.ParseComplete, BackendCode.BindComplete, BackendCode.CopyInResponse);
+        Send(Request.CopyEnd, Request.Sync);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
     public void The_end_of_a_copys_data_ends_no_batch()
     {
-        Sent(Request.Execute, Request.CopyEnd);
+        Send(Request.Execute, Request.CopyEnd);
         Assert.True(_queue.IsBatchOpen);
-        Sent(Request.Sync);
+        Send(Request.Sync);
         Assert.False(_queue.IsBatchOpen);
-        Received(BackendCode.CopyInResponse);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Receive(BackendCode.CopyInResponse);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
 
         // Only the response shows whether this Sync ends the batch.
-        Sent(Request.Execute, Request.Sync, Request.CopyEnd);
+        Send(Request.Execute, Request.Sync, Request.CopyEnd);
         Assert.False(_queue.IsBatchOpen);
-        Received(BackendCode.CopyInResponse);
+        Receive(BackendCode.CopyInResponse);
         Assert.True(_queue.IsBatchOpen);
-        Sent(Request.Sync);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Sync);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.False(_queue.IsBatchOpen);
         Assert.True(_queue.IsInSync);
     }
@@ -175,13 +175,13 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_sync_that_a_copy_ignores_is_no_longer_pending()
     {
-        Sent(Request.Execute, Request.Sync, Request.CopyEnd);
+        Send(Request.Execute, Request.Sync, Request.CopyEnd);
         Assert.Equal(3, _queue.Count);
-        Received(BackendCode.CopyInResponse);
+        Receive(BackendCode.CopyInResponse);
         Assert.Equal(2, _queue.Count);
-        Sent(Request.Sync);
-        Received(BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Sync);
+        Receive(BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.Equal(0, _queue.Count);
         Assert.True(_queue.IsInSync);
     }
@@ -189,30 +189,30 @@ public sealed class ReplyQueueTests
     [Fact]
     public void The_end_of_a_copy_that_was_sent_along_with_its_query_leaves_nothing_pending()
     {
-        Sent(Request.Query, Request.CopyEnd);
-        Received(BackendCode.CopyInResponse, BackendCode.ErrorResponse);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Query, Request.CopyEnd);
+        Receive(BackendCode.CopyInResponse, BackendCode.ErrorResponse);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
-    public void A_copy_pipelined_blindly_with_its_end_keeps_the_sync_behind()
+    public void A_sync_pipelined_after_the_end_of_a_copy_stays_pending()
     {
-        Sent(Request.Execute, Request.CopyEnd, Request.Sync);
-        Received(BackendCode.CopyInResponse, BackendCode.CommandComplete);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Execute, Request.CopyEnd, Request.Sync);
+        Receive(BackendCode.CopyInResponse, BackendCode.CommandComplete);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
-    public void A_copy_that_fails_with_a_sync_inside_leaves_the_server_doubtful()
+    public void A_copy_that_fails_with_a_sync_inside_needs_a_resync()
     {
-        Sent(Request.Execute);
-        Received(BackendCode.CopyInResponse);
-        Sent(Request.Sync);
-        Received(BackendCode.ErrorResponse);
-        Sent(Request.CopyEnd, Request.Sync);
-        Ready(TransactionStatus.Idle);
+        Send(Request.Execute);
+        Receive(BackendCode.CopyInResponse);
+        Send(Request.Sync);
+        Receive(BackendCode.ErrorResponse);
+        Send(Request.CopyEnd, Request.Sync);
+        ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.NeedsResync);
         Assert.False(_queue.IsInSync);
     }
@@ -221,27 +221,27 @@ public sealed class ReplyQueueTests
     public void The_queue_grows_with_what_is_pending_and_keeps_its_order()
     {
         for (var i = 0; i < 100; i++)
-            Sent(Request.Parse, Request.Bind, Request.Sync);
+            Send(Request.Parse, Request.Bind, Request.Sync);
         for (var i = 0; i < 100; i++)
         {
-            Received(BackendCode.ParseComplete, BackendCode.BindComplete);
-            Ready(TransactionStatus.Idle);
+            Receive(BackendCode.ParseComplete, BackendCode.BindComplete);
+            ReceiveReady(TransactionStatus.Idle);
         }
 
         Assert.True(_queue.IsInSync);
     }
 
-    private void Sent(params Request[] requests)
+    private void Send(params Request[] requests)
     {
         foreach (var request in requests)
             _queue.OnSent(request);
     }
 
-    private void Received(params BackendCode[] codes)
+    private void Receive(params BackendCode[] codes)
     {
         foreach (var code in codes)
             Assert.True(_queue.OnResponse(code), $"{code} is out of step");
     }
 
-    private void Ready(TransactionStatus status) => Assert.True(_queue.OnReadyForQuery(status));
+    private void ReceiveReady(TransactionStatus status) => Assert.True(_queue.OnReadyForQuery(status));
 }

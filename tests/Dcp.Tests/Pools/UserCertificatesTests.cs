@@ -52,9 +52,9 @@ public sealed class UserCertificatesTests : IDisposable
     public void An_expired_certificate_is_read_again()
     {
         Write("app", Certificates.Expired);
-        var before = new DateTimeOffset(Certificates.Expired.NotBefore).AddDays(1);
-        Assert.NotNull(_certificates.Load("app", before).Value);
-        Assert.NotNull(_certificates.Find("app", before));
+        var validTime = new DateTimeOffset(Certificates.Expired.NotBefore).AddDays(1);
+        Assert.NotNull(_certificates.Load("app", validTime).Value);
+        Assert.NotNull(_certificates.Find("app", validTime));
 
         Assert.Null(_certificates.Find("app", s_now));
         Assert.Equal(
@@ -81,7 +81,7 @@ public sealed class UserCertificatesTests : IDisposable
     public void A_key_of_another_certificate_is_rejected()
     {
         Write("app", Certificates.Client);
-        _files.Write("client.app.key", Certificates.GetKey(Certificates.Server));
+        _files.Write("client.app.key", Certificates.GetKeyPem(Certificates.Server));
 
         Assert.Contains(
             "does not match the certificate",
@@ -121,10 +121,10 @@ public sealed class UserCertificatesTests : IDisposable
             _files.GetPath("%u.pem"),
             null
         );
-        Protect(
+        MakeOwnerOnly(
             _files.Write(
                 "app.pem",
-                Certificates.Client.ExportCertificatePem() + "\n" + Certificates.GetKey(Certificates.Client)
+                Certificates.Client.ExportCertificatePem() + "\n" + Certificates.GetKeyPem(Certificates.Client)
             )
         );
 
@@ -132,7 +132,7 @@ public sealed class UserCertificatesTests : IDisposable
     }
 
     [Fact]
-    public void A_name_that_is_no_files_name_is_rejected_before_any_file_is_touched() =>
+    public void A_user_name_that_is_unsafe_in_a_path_is_rejected_before_any_file_access() =>
         Assert.StartsWith(
             "the user name is not valid in a file name",
             Assert.Single(_certificates.Load("../app", s_now).Problems),
@@ -142,10 +142,10 @@ public sealed class UserCertificatesTests : IDisposable
     private void Write(string user, X509Certificate2 certificate)
     {
         _files.Write($"client.{user}.crt", certificate.ExportCertificatePem());
-        Protect(_files.Write($"client.{user}.key", Certificates.GetKey(certificate)));
+        MakeOwnerOnly(_files.Write($"client.{user}.key", Certificates.GetKeyPem(certificate)));
     }
 
-    private static void Protect(string file)
+    private static void MakeOwnerOnly(string file)
     {
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);

@@ -10,16 +10,16 @@ public sealed class WaitQueueTests
     public async Task A_requeued_dedicated_waiter_does_not_count_for_shared_servers()
     {
         await using MemoryTransport network = new();
-        WaitQueue line = new(1);
+        WaitQueue queue = new(1);
         Waiter dedicated = new(new Signal(network.Reactors[0])) { Kind = ServerKind.Dedicated };
-        line.Add(dedicated);
-        Assert.True(line.Remove(dedicated));
+        queue.Add(dedicated);
+        Assert.True(queue.Remove(dedicated));
 
-        line.Requeue(dedicated);
-        Assert.Equal((0, 1, false), (line.Count, line.DedicatedCount, line.HasOnlyShared));
-        Assert.Null(line.First(ServerKind.Shared));
+        queue.Requeue(dedicated);
+        Assert.Equal((0, 1, false), (queue.Count, queue.DedicatedCount, queue.HasOnlyShared));
+        Assert.Null(queue.First(ServerKind.Shared));
 
-        Assert.True(line.Remove(dedicated));
-        Assert.Equal((0, 0, true), (line.Count, line.DedicatedCount, line.HasOnlyShared));
+        Assert.True(queue.Remove(dedicated));
+        Assert.Equal((0, 0, true), (queue.Count, queue.DedicatedCount, queue.HasOnlyShared));
     }
 }

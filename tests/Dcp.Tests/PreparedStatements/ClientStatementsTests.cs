@@ -19,21 +19,21 @@ public sealed class ClientStatementsTests
 
         Assert.Same(newer, _statements.Find("s"u8));
         Assert.Equal(1, _statements.Count);
-        var size = _statements.Size;
+        var size = _statements.SizeInBytes;
         _statements.Remove(newer);
         Assert.Null(_statements.Find("s"u8));
-        Assert.Equal((true, 0), (size > 0, _statements.Size));
+        Assert.Equal((true, 0), (size > 0, _statements.SizeInBytes));
     }
 
     [Fact]
-    public void Only_the_version_that_has_failed_is_forgotten_of_the_unnamed_statement()
+    public void Clearing_an_old_version_of_the_unnamed_statement_keeps_the_newer_one()
     {
         _statements.SetUnnamed("select 1\0\0\0"u8);
         var older = _statements.UnnamedVersion;
         _statements.SetUnnamed("select 2\0\0\0"u8);
         _statements.ClearUnnamed(older);
         Assert.True(_statements.HasUnnamedBody);
-        Assert.Equal("select 2\0\0\0"u8, _statements.Unnamed);
+        Assert.Equal("select 2\0\0\0"u8, _statements.UnnamedBody);
 
         _statements.ClearUnnamed(_statements.UnnamedVersion);
         Assert.Equal((false, 0), (_statements.HasUnnamedBody, _statements.UnnamedVersion));

@@ -54,8 +54,8 @@ public sealed class ResultShapeTests
     public void A_description_that_cannot_be_read_is_not_compared()
     {
         var whole = Columns(s_id, s_name);
-        var first = Columns(s_id).Length;
-        foreach (var length in Enumerable.Range(0, whole.Length).Except([sizeof(short), first]))
+        var firstColumnEnd = Columns(s_id).Length;
+        foreach (var length in Enumerable.Range(0, whole.Length).Except([sizeof(short), firstColumnEnd]))
         {
             var part = whole.AsSpan(0, length);
             Assert.Equal(ResultShape.TooLong, ResultShape.WithColumns(ResultShape.NoResult, part));

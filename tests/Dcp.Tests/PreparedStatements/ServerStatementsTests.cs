@@ -21,7 +21,7 @@ public sealed class ServerStatementsTests
     }
 
     [Fact]
-    public void The_description_of_a_statement_that_was_closed_meanwhile_says_nothing_about_its_next_one()
+    public void A_late_description_of_a_closed_statement_does_not_apply_to_its_successor()
     {
         Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
         var closed = _server.Add(statement);
@@ -35,7 +35,7 @@ public sealed class ServerStatementsTests
     }
 
     [Fact]
-    public void A_statement_in_doubt_is_not_used_and_is_closed_before_the_next_Parse()
+    public void An_invalidated_statement_is_not_used_and_is_closed_before_the_next_Parse()
     {
         Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
         _server.Add(statement);

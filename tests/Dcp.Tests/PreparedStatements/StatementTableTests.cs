@@ -78,6 +78,6 @@ public sealed class StatementTableTests
         Assert.Same(named, statements.Find(Encoding.ASCII.GetBytes(new string('n', 63))));
         Assert.Null(statements.Find(Encoding.ASCII.GetBytes(new string('n', 62))));
         statements.Remove(named);
-        Assert.Equal((0, 0L), (statements.Count, statements.Size));
+        Assert.Equal((0, 0L), (statements.Count, statements.SizeInBytes));
     }
 }

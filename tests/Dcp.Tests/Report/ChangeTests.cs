@@ -4,12 +4,12 @@ namespace Dcp.Tests.Report;
 
 public sealed class ChangeTests
 {
-    private static readonly double[] Hundred = [100, 104, 102];
+    private static readonly double[] BaselineRounds = [100, 104, 102];
 
     [Fact]
-    public void Rounds_that_lie_apart_are_a_difference_with_its_interval()
+    public void Clearly_separated_rounds_give_a_difference_with_a_confidence_interval()
     {
-        var change = Change.Compare(Hundred, [50, 52, 51], noise: 0.04)!;
+        var change = Change.Compare(BaselineRounds, [50, 52, 51], noise: 0.04)!;
 
         // Welch's interval of the logarithms, calculated elsewhere.
         Assert.Equal(Doubt.None, change.Doubt);
@@ -26,18 +26,22 @@ public sealed class ChangeTests
     [InlineData(Doubt.Noise, 0, new double[] { 40, 80, 99 })]
     [InlineData(Doubt.Noise, 1.2, new double[] { 50, 52, 51 })]
     [InlineData(Doubt.None, 0.9, new double[] { 50, 52, 51 })]
-    public void One_round_and_what_equal_runs_differ_by_are_no_difference(Doubt doubt, double noise, double[] after)
+    public void A_single_round_or_a_change_within_the_noise_is_not_significant(
+        Doubt doubt,
+        double noise,
+        double[] after
+    )
     {
-        var change = Change.Compare(Hundred, after, noise)!;
+        var change = Change.Compare(BaselineRounds, after, noise)!;
 
         Assert.Equal(doubt, change.Doubt);
         Assert.Equal(doubt == Doubt.None ? Verdict.Better : Verdict.Same, change.GetVerdict(isLessBetter: true));
     }
 
     [Fact]
-    public void A_target_that_fails_is_not_fast()
+    public void A_target_with_errors_is_not_compared()
     {
-        var change = Change.Compare(Hundred, [1, 1, 1], noise: 0, Doubt.Failed)!;
+        var change = Change.Compare(BaselineRounds, [1, 1, 1], noise: 0, Doubt.Failed)!;
 
         Assert.Equal("not compared: errors", change.DescribeTime());
         Assert.Equal(Verdict.Same, change.GetVerdict(isLessBetter: true));
@@ -46,8 +50,8 @@ public sealed class ChangeTests
     [Fact]
     public void Without_a_metric_for_both_targets_there_is_no_comparison()
     {
-        Assert.Null(Change.Compare(Hundred, [], noise: 0));
-        Assert.Null(Change.Compare([0, 0], Hundred, noise: 0));
+        Assert.Null(Change.Compare(BaselineRounds, [], noise: 0));
+        Assert.Null(Change.Compare([0, 0], BaselineRounds, noise: 0));
     }
 
     [Theory]
@@ -66,15 +70,15 @@ public sealed class ChangeTests
     public void Equal_targets_are_seldom_called_different()
     {
         Random random = new(22);
-        var found = 0;
+        var falsePositives = 0;
         for (var comparison = 0; comparison < 10_000; comparison++)
         {
             var (before, after, control) = (Rounds(random), Rounds(random), Rounds(random));
             var change = Change.Compare(before, after, Change.GetVariation([.. before, .. control]))!;
-            found += change.Doubt == Doubt.None ? 1 : 0;
+            falsePositives += change.Doubt == Doubt.None ? 1 : 0;
         }
 
-        Assert.InRange(found, 0, 100);
+        Assert.InRange(falsePositives, 0, 100);
 
         static double[] Rounds(Random random) =>
             [.. Enumerable.Range(0, 3).Select(_ => 100 * Math.Exp(0.1 * Normal(random)))];

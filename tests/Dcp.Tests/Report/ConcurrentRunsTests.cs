@@ -7,10 +7,10 @@ namespace Dcp.Tests.Report;
 public sealed class ConcurrentRunsTests
 {
     [Fact]
-    public void Runs_at_the_same_time_are_one_with_all_their_connections()
+    public void Concurrent_runs_are_merged_and_their_connections_added()
     {
-        var one = Run("a", 10, 100);
-        var other = Run("b", 30, 300) with
+        var one = CreateRun("a", 10, 100);
+        var other = CreateRun("b", 30, 300) with
         {
             StartTime = one.StartTime.AddSeconds(2),
             EndTime = one.EndTime.AddSeconds(2),
@@ -29,13 +29,13 @@ public sealed class ConcurrentRunsTests
     [Fact]
     public void Runs_one_after_the_other_are_rounds()
     {
-        var one = Run("a", 10, 100);
-        var other = Run("b", 30, 300) with { StartTime = one.EndTime, EndTime = one.EndTime.AddSeconds(100) };
+        var one = CreateRun("a", 10, 100);
+        var other = CreateRun("b", 30, 300) with { StartTime = one.EndTime, EndTime = one.EndTime.AddSeconds(100) };
 
         Assert.Equal(2, Assert.Single(Assert.Single(RunGroup.CreateAll([one, other])).Targets).Rounds.Count);
     }
 
-    private static RunResult Run(string name, int cycles, int ms)
+    private static RunResult CreateRun(string name, int cycles, int ms)
     {
         LatencyHistogram latencies = new();
         for (var cycle = 0; cycle < cycles; cycle++)

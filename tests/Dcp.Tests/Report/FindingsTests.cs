@@ -6,13 +6,13 @@ namespace Dcp.Tests.Report;
 
 public sealed class FindingsTests
 {
-    private static readonly RunResult[] Faster =
+    private static readonly RunResult[] FasterRuns =
     [
         .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99),
         .. SampleRuns.Rounds("managed", 0.40, 0.42, 0.41),
     ];
 
-    private static readonly RunResult[] Slower =
+    private static readonly RunResult[] SlowerRuns =
     [
         .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99),
         .. SampleRuns.Rounds("managed", 1.40, 1.42, 1.41),
@@ -27,13 +27,13 @@ public sealed class FindingsTests
                 + "(95 % confidence interval of the difference: 2.3–2.6 times). "
                 + "A cycle took 2,742 ms on average without a pooler and 1,124 ms through dcp (59 % less time). "
                 + "The 99th percentiles were 7,403 ms and 3,035 ms.",
-            Findings.Headline(Group(Faster))
+            Findings.Headline(Group(FasterRuns))
         );
 
     [Fact]
     public void The_headline_reports_what_became_slower()
     {
-        var headline = Findings.Headline(Group(Slower));
+        var headline = Findings.Headline(Group(SlowerRuns));
 
         Assert.Contains(
             "the database did 29 % less work through dcp, and the 99th percentile latency was 10.4 s "
@@ -113,7 +113,7 @@ public sealed class FindingsTests
     public void A_failing_target_is_reported_first_and_not_called_fast()
     {
         var group = Group([
-            .. Faster.Select(run =>
+            .. FasterRuns.Select(run =>
                 run.Target == "managed" && run.Round is null
                     ? run with
                     {
@@ -148,7 +148,7 @@ public sealed class FindingsTests
     [Fact]
     public void All_worse_latencies_are_one_sentence_that_names_the_worst()
     {
-        var runs = Slower.Select(run =>
+        var runs = SlowerRuns.Select(run =>
             run.Target != "managed"
                 ? run
                 : run with
@@ -168,11 +168,11 @@ public sealed class FindingsTests
     public void When_nothing_is_worse_it_says_so() =>
         Assert.Contains(
             "No operation's mean, p95 or p99 latency was significantly worse through dcp.",
-            Findings.DescribeDetails(Group(Faster))
+            Findings.DescribeDetails(Group(FasterRuns))
         );
 
     [Fact]
-    public void The_control_reports_what_equal_runs_differ_by_and_no_smaller_difference_is_a_finding()
+    public void A_difference_below_the_noise_of_the_control_runs_is_not_significant()
     {
         var group = Group([
             .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99),
@@ -190,11 +190,11 @@ public sealed class FindingsTests
     }
 
     [Fact]
-    public void Transactions_that_only_many_sessions_keep_from_committing_are_a_result()
+    public void Serialization_failures_that_occur_only_without_a_pooler_are_a_finding()
     {
         ErrorCount[] conflicts = [new("process", "40001", 4096, "could not serialize access due to concurrent update")];
         var group = Group([
-            .. Faster.Select(run =>
+            .. FasterRuns.Select(run =>
                 run with
                 {
                     Operations = [.. run.Operations, SampleRuns.CreateOperation("process", 10)],
@@ -215,7 +215,7 @@ public sealed class FindingsTests
     public void A_few_cycles_are_no_finding()
     {
         var group = Group([
-            .. Faster.Select(run =>
+            .. FasterRuns.Select(run =>
                 run with
                 {
                     Operations = [.. run.Operations.Select(one => one with { Count = 21 })],
@@ -231,13 +231,13 @@ public sealed class FindingsTests
     }
 
     [Fact]
-    public void The_start_has_a_metric_of_its_own() =>
+    public void The_cold_start_has_its_own_finding() =>
         Assert.Contains(
             "On a cold start, when all clients begin at once on new sessions, the first cycle took up to "
                 + "1,000 ms instead of 5,000 ms (95th percentile; 80 % less time).",
             Findings.DescribeDetails(
                 Group([
-                    .. Faster.Select(run =>
+                    .. FasterRuns.Select(run =>
                         run with
                         {
                             First = SampleRuns.CreateOperation("__first__", 1) with

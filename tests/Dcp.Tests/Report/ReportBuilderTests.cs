@@ -74,7 +74,7 @@ public sealed partial class ReportBuilderTests
         static MetricSample Without(MetricSample sample) =>
             sample with
             {
-                Values = sample.Values.Where(pair => pair.Key != MetricTable.BlockRead).ToDictionary(),
+                Values = sample.Values.Where(pair => pair.Key != MetricTable.BlockReadTime).ToDictionary(),
             };
     }
 
@@ -86,7 +86,12 @@ public sealed partial class ReportBuilderTests
         {
             Samples =
             [
-                .. run.Samples.Select(sample => sample with { Values = Without(sample.Values, MetricTable.WalSync) }),
+                .. run.Samples.Select(sample =>
+                    sample with
+                    {
+                        Values = Without(sample.Values, MetricTable.WalSyncTime),
+                    }
+                ),
             ],
         };
 
@@ -103,7 +108,7 @@ public sealed partial class ReportBuilderTests
     }
 
     [Fact]
-    public void On_CockroachDB_all_eighteen_are_drawn_from_its_own_metrics()
+    public void On_CockroachDB_all_charts_are_drawn_from_its_own_metrics()
     {
         var page = ReportBuilder.Build([
             SampleRuns.Cockroach(SampleRuns.Direct()),
@@ -170,20 +175,20 @@ public sealed partial class ReportBuilderTests
     {
         var page = ReportBuilder.Build([SampleRuns.Direct()]);
 
-        var noted = NotedVersionRegex().Match(page).Groups[1].Value;
-        Assert.Contains($"version=\"{noted}\"", page, StringComparison.Ordinal);
+        var notedVersion = NotedVersionRegex().Match(page).Groups[1].Value;
+        Assert.Contains($"version=\"{notedVersion}\"", page, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Every_value_is_escaped()
     {
-        var clean = ScriptsRegex().Count(ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed()]));
+        var scriptCount = ScriptsRegex().Count(ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed()]));
         var direct = AddHostileText(SampleRuns.Direct());
         var managed = AddHostileText(SampleRuns.Managed());
 
         var page = ReportBuilder.Build([direct, managed]);
 
-        Assert.Equal(clean, ScriptsRegex().Count(page));
+        Assert.Equal(scriptCount, ScriptsRegex().Count(page));
         Assert.DoesNotContain("alert('x')", page, StringComparison.Ordinal);
         Assert.Contains("&lt;script&gt;", page, StringComparison.Ordinal);
     }

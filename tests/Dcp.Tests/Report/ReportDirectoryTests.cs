@@ -73,7 +73,7 @@ public sealed class ReportDirectoryTests : IDisposable
 
     [Fact]
     public void An_empty_directory_is_an_error_that_reports_what_is_missing() =>
-        Assert.Contains("no result files (*.run.json) found", Fails(), StringComparison.Ordinal);
+        Assert.Contains("no result files (*.run.json) found", GetErrorMessage(), StringComparison.Ordinal);
 
     [Fact]
     public void A_directory_that_is_not_there_is_an_error()
@@ -89,7 +89,7 @@ public sealed class ReportDirectoryTests : IDisposable
         Write(SampleRuns.Direct(), "a");
         File.WriteAllText(Path.Combine(_directory, "b.run.json"), "{\"schema\":1,");
 
-        Assert.Contains("b.run.json: not a valid result file", Fails(), StringComparison.Ordinal);
+        Assert.Contains("b.run.json: not a valid result file", GetErrorMessage(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,10 +98,11 @@ public sealed class ReportDirectoryTests : IDisposable
         Write(SampleRuns.Direct(), "a");
         Write(SampleRuns.Direct(), "b");
 
-        Assert.Contains("b.run.json: duplicate run name 'flights.direct'", Fails(), StringComparison.Ordinal);
+        Assert.Contains("b.run.json: duplicate run name 'flights.direct'", GetErrorMessage(), StringComparison.Ordinal);
     }
 
-    private string Fails() => Assert.Throws<InvalidDataException>(() => ReportBuilder.Write(_directory)).Message;
+    private string GetErrorMessage() =>
+        Assert.Throws<InvalidDataException>(() => ReportBuilder.Write(_directory)).Message;
 
     private void Write(RunResult run, string name) => RunResultFile.Write(RunResultFile.GetPath(_directory, name), run);
 }

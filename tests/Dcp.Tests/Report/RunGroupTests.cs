@@ -24,7 +24,7 @@ public sealed class RunGroupTests
     }
 
     [Fact]
-    public void A_control_without_the_runs_that_it_repeats_is_a_run_like_another()
+    public void A_control_run_without_a_baseline_becomes_the_baseline()
     {
         var group = Assert.Single(RunGroup.CreateAll([SampleRuns.Direct() with { IsControl = true }]));
 
@@ -49,13 +49,13 @@ public sealed class RunGroupTests
 
         Assert.Equal("direct", group.Baseline.Label);
         Assert.Equal(["t0", "t1", "t2"], group.Targets.Select(target => target.CssClass));
-        Assert.All(group.Others, other =>
+        Assert.All(group.ComparedTargets, other =>
             Assert.Equal(0.42, group.Compare(other, "__cycle__", one => one.MeanMs)!.Ratio, 6)
         );
     }
 
     [Fact]
-    public void Different_numbers_of_connections_are_no_rounds_of_each_other()
+    public void Runs_with_different_connection_counts_are_separate_targets()
     {
         var direct = SampleRuns.Direct();
         var few = direct with

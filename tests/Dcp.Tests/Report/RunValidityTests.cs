@@ -10,7 +10,11 @@ public sealed class RunValidityTests
     [Fact]
     public void The_samples_show_what_limited_a_run()
     {
-        var run = Sampled((MetricTable.HostCpu, 97), (MetricTable.DatabaseCpu, 40), (MetricTable.LoadCpu, 12)) with
+        var run = CreateSampledRun(
+            (MetricTable.HostCpu, 97),
+            (MetricTable.DatabaseCpu, 40),
+            (MetricTable.GeneratorCpu, 12)
+        ) with
         {
             Late = SampleRuns.CreateOperation("__late__", 1) with { P95Ms = 30 },
         };
@@ -29,7 +33,11 @@ public sealed class RunValidityTests
     [Fact]
     public void Unsampled_sessions_are_not_counted_as_foreign_load()
     {
-        var run = Sampled((MetricTable.HostCpu, 55), (MetricTable.DatabaseCpu, 40), (MetricTable.LoadCpu, 12));
+        var run = CreateSampledRun(
+            (MetricTable.HostCpu, 55),
+            (MetricTable.DatabaseCpu, 40),
+            (MetricTable.GeneratorCpu, 12)
+        );
         var hostOnly = new Dictionary<string, double> { [MetricTable.HostCpu] = 100 };
         run = run with
         {
@@ -77,7 +85,11 @@ public sealed class RunValidityTests
     [Fact]
     public void Clients_that_wait_for_each_other_are_limited_by_locks()
     {
-        var run = Sampled((MetricTable.HostCpu, 30), (MetricTable.ActiveSessions, 20), (MetricTable.WaitsLock, 15));
+        var run = CreateSampledRun(
+            (MetricTable.HostCpu, 30),
+            (MetricTable.ActiveSessions, 20),
+            (MetricTable.WaitsLock, 15)
+        );
 
         Assert.Contains("lock contention", RunValidity.GetFindings(Group(run))[0], StringComparison.Ordinal);
     }
@@ -113,7 +125,7 @@ public sealed class RunValidityTests
     }
 
     [Fact]
-    public void Cycles_that_ended_after_a_runs_time_are_no_throughput_of_a_longer_time()
+    public void Throughput_is_measured_over_the_configured_duration()
     {
         var run = SampleRuns.Direct();
         run = run with
@@ -143,7 +155,7 @@ public sealed class RunValidityTests
         Assert.Equal(5.5, RunMetrics.CyclesPerSecond(run with { Options = new Dictionary<string, string>() }));
     }
 
-    private static RunResult Sampled(params (string Metric, double Value)[] values) =>
+    private static RunResult CreateSampledRun(params (string Metric, double Value)[] values) =>
         SampleRuns.Direct() with
         {
             Samples = [new MetricSample(1, values.ToDictionary(one => one.Metric, one => one.Value))],
@@ -161,7 +173,7 @@ public sealed class RunValidityTests
                         Dictionary<string, double> values = new()
                         {
                             [MetricTable.HostCpu] = host,
-                            [MetricTable.LoadCpu] = 5,
+                            [MetricTable.GeneratorCpu] = 5,
                         };
                         if (!hasGaps || second % 3 != 1)
                             values[MetricTable.DatabaseCpu] = database;

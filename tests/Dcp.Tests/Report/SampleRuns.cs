@@ -3,7 +3,7 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Tests.Report;
 
-/// <summary>Results of runs that never were, with stats of a believable size.</summary>
+/// <summary>Invented run results with realistic values.</summary>
 internal static class SampleRuns
 {
     private static readonly string[] TimedOperations = ["__cycle__", "status"];
@@ -29,7 +29,7 @@ internal static class SampleRuns
                 }
         );
 
-    /// <summary>As CockroachDB would have it: its charts and its account of statements.</summary>
+    /// <summary>Returns the run with CockroachDB's version and metrics.</summary>
     public static RunResult Cockroach(RunResult run) =>
         run with
         {
@@ -66,7 +66,7 @@ internal static class SampleRuns
             MetricTable.CommitP99,
             MetricTable.SlotsExhausted,
             MetricTable.TokensExhausted,
-            MetricTable.QueueP99,
+            MetricTable.AdmissionWaitP99,
             MetricTable.SchedulingP50,
             MetricTable.SchedulingP99,
         ];
@@ -148,7 +148,7 @@ internal static class SampleRuns
             [MetricTable.WaitingForLock] = sessions * 0.4 * wave,
             [MetricTable.DatabaseCpu] = 70 * wave,
             [MetricTable.DatabaseMemory] = 180 + (sessions * 3.2),
-            [MetricTable.LoadCpu] = 12 * wave,
+            [MetricTable.GeneratorCpu] = 12 * wave,
             [MetricTable.Queries] = 760 * wave / factor,
             [MetricTable.StatementMean] = 30 * factor * wave,
             [MetricTable.OpenTransactions] = sessions * 0.7 * wave,
@@ -164,8 +164,8 @@ internal static class SampleRuns
             [MetricTable.WaitsIo] = sessions * 0.1 * wave,
             [MetricTable.WaitsNone] = sessions * 0.1 * wave,
             [MetricTable.TemporaryFiles] = 0,
-            [MetricTable.BlockRead] = 0.3 * wave,
-            [MetricTable.WalSync] = 6 * wave,
+            [MetricTable.BlockReadTime] = 0.3 * wave,
+            [MetricTable.WalSyncTime] = 6 * wave,
             [MetricTable.CommitMean] = 9 * wave,
             [MetricTable.SessionsBeyondCores] = sessions * 0.7 * wave,
             [MetricTable.RunQueue] = sessions * 0.3 * wave,

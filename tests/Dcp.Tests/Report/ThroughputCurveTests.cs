@@ -29,7 +29,7 @@ public sealed class ThroughputCurveTests
     }
 
     [Fact]
-    public void One_number_of_clients_is_a_comparison()
+    public void A_single_client_count_is_reported_as_a_plain_comparison()
     {
         var group = Assert.Single(RunGroup.CreateAll([.. Rounds("direct", (4, 400)), .. Rounds("managed", (4, 200))]));
 
@@ -43,11 +43,14 @@ public sealed class ThroughputCurveTests
     public void A_comparison_that_did_the_same_work_is_a_point_of_the_curve()
     {
         RunResult[] runs = [.. Rounds("direct", (4, 400), (64, 800)), SampleRuns.Direct(), SampleRuns.Managed()];
-        var other = runs[^1].Arguments.ToDictionary();
-        other["delay"] = "7";
+        var otherArguments = runs[^1].Arguments.ToDictionary();
+        otherArguments["delay"] = "7";
 
         Assert.Equal([4, 64, 512], Clients(runs));
-        Assert.Equal([4, 64], Clients([.. runs[..^2], .. runs[^2..].Select(run => run with { Arguments = other })]));
+        Assert.Equal(
+            [4, 64],
+            Clients([.. runs[..^2], .. runs[^2..].Select(run => run with { Arguments = otherArguments })])
+        );
 
         static IEnumerable<int> Clients(RunResult[] runs) =>
             ThroughputCurve

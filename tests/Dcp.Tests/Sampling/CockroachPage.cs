@@ -5,7 +5,7 @@ namespace Dcp.Tests.Sampling;
 /// <summary>An example of a node's <c>_status/vars</c>: names and labels as documented, with invented values.</summary>
 internal static class CockroachPage
 {
-    /// <param name="step">Each step is what one second adds to the counters.</param>
+    /// <param name="step">The number of elapsed steps; the counters grow with each one.</param>
     public static string At(int step, string tag = "v25.2.1") =>
         string.Create(
             CultureInfo.InvariantCulture,

@@ -38,7 +38,7 @@ public sealed class CockroachSourceTests
                 [MetricTable.CgoAllocated] = 100,
                 [MetricTable.SqlMemory] = 8,
 
-                // Nanoseconds there, milliseconds here; the 99th of 100 lies in the middle of the bucket from 3 to 10
+                // Converted from ns to ms; the 99th percentile lies in the middle of the bucket from 3 to 10
                 // ms.
                 [MetricTable.ServiceP50] = 0.555556,
                 [MetricTable.ServiceP99] = 6.5,
@@ -47,11 +47,11 @@ public sealed class CockroachSourceTests
                 [MetricTable.WalSyncP99] = 3.96,
                 [MetricTable.CommitP50] = 0.5,
                 [MetricTable.CommitP99] = 0.99,
-                [MetricTable.QueueP99] = 4.95,
+                [MetricTable.AdmissionWaitP99] = 4.95,
                 [MetricTable.SchedulingP50] = 0.1,
                 [MetricTable.SchedulingP99] = 0.198,
 
-                // Microseconds in version 25: 250,000 of them in two seconds are 125 ms of each.
+                // Microseconds in version 25: 250,000 of them in two seconds are 125 ms per second.
                 [MetricTable.SlotsExhausted] = 125,
                 [MetricTable.TokensExhausted] = 20,
             },
@@ -99,7 +99,7 @@ public sealed class CockroachSourceTests
     [InlineData(1, 129, 15)]
     public void Nodes_are_added_up_and_hosts_are_not_counted_twice(int hosts, double cpu, double reads)
     {
-        CockroachMetrics metrics = new(_time, nodes: 3, hosts);
+        CockroachMetrics metrics = new(_time, nodeCount: 3, hosts);
         metrics.Translate(Pages(1), "", new Dictionary<string, double>());
         _time.Advance(2);
         Dictionary<string, double> values = [];
@@ -158,7 +158,7 @@ public sealed class CockroachSourceTests
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
         List<string> requests = [];
-        var server = ServeAsync(listener, tag, requests);
+        var serverTask = ServeAsync(listener, tag, requests);
         CockroachSource source = new([new Uri($"http://{listener.LocalEndpoint}")], "CockroachDB", _time);
         await using (source)
         {
@@ -166,7 +166,7 @@ public sealed class CockroachSourceTests
             _time.Advance(2);
             Dictionary<string, double> values = [];
             await source.ReadAsync(values, Cancellation);
-            await server;
+            await serverTask;
             Assert.Equal(["GET /_status/vars HTTP/1.1", "GET /_status/vars HTTP/1.1"], requests);
             return values;
         }

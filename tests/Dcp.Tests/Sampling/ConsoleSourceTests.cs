@@ -18,7 +18,7 @@ public sealed class ConsoleSourceTests
         Dictionary<string, double> values = [];
 
         _source.ReadPools(
-            [Pool("app", 3, 7, 1, 250_000), Pool("other", 1, 2, 0, 90_000), Pool("pgbouncer", 1, 0, 0, 0)],
+            [PoolRow("app", 3, 7, 1, 250_000), PoolRow("other", 1, 2, 0, 90_000), PoolRow("pgbouncer", 1, 0, 0, 0)],
             values
         );
 
@@ -28,7 +28,7 @@ public sealed class ConsoleSourceTests
     }
 
     [Fact]
-    public void Waiting_is_what_grew_since_the_start_of_the_stats()
+    public void The_wait_is_the_increase_of_the_counters_since_a_given_time()
     {
         Assert.Null(_source.GetWaitSince(_time.GetUtcNow()));
         Read(1, 4, 900);
@@ -41,19 +41,19 @@ public sealed class ConsoleSourceTests
 
         void Read(long wait, long assignments, int longestMs)
         {
-            _source.ReadPools([Pool("app", 0, 1, 0, 1000 * longestMs)], new Dictionary<string, double>());
-            _source.ReadStatistics([Statistics("app", wait, assignments), Statistics("pgbouncer", 9, 9)]);
+            _source.ReadPools([PoolRow("app", 0, 1, 0, 1000 * longestMs)], new Dictionary<string, double>());
+            _source.ReadStatistics([StatsRow("app", wait, assignments), StatsRow("pgbouncer", 9, 9)]);
             _time.Advance(1);
         }
     }
 
     [Fact]
-    public void A_restart_of_the_pooler_takes_nothing_away()
+    public void A_counter_reset_by_a_pooler_restart_does_not_reduce_the_wait()
     {
         var start = _time.GetUtcNow();
         foreach (var wait in new[] { 7000, 9000, 500 })
         {
-            _source.ReadStatistics([Statistics("app", wait, wait / 100)]);
+            _source.ReadStatistics([StatsRow("app", wait, wait / 100)]);
             _time.Advance(1);
         }
 
@@ -67,7 +67,7 @@ public sealed class ConsoleSourceTests
         var start = _time.GetUtcNow();
         foreach (var wait in new[] { 0, 1000 })
         {
-            source.ReadStatistics([Statistics("app", wait, wait), Statistics("other", 5 * wait, wait)]);
+            source.ReadStatistics([StatsRow("app", wait, wait), StatsRow("other", 5 * wait, wait)]);
             _time.Advance(1);
         }
 
@@ -93,7 +93,7 @@ public sealed class ConsoleSourceTests
         Assert.Equal(7, _source.GetWaitSince(start)!.Assignments);
     }
 
-    private static Dictionary<string, string> Pool(
+    private static Dictionary<string, string> PoolRow(
         string database,
         int active,
         int waiting,
@@ -111,7 +111,7 @@ public sealed class ConsoleSourceTests
             ["maxwait_us"] = $"{maxWaitMicroseconds}",
         };
 
-    private static Dictionary<string, string> Statistics(string database, long wait, long assignments) =>
+    private static Dictionary<string, string> StatsRow(string database, long wait, long assignments) =>
         new()
         {
             ["database"] = database,

@@ -16,8 +16,8 @@ internal sealed class FakeProc : IDisposable
     public void WriteProcess(
         int pid,
         string name,
-        int user,
-        int system,
+        int userTicks,
+        int systemTicks,
         int childrenUser = 0,
         int childrenSystem = 0,
         int pssKb = 0
@@ -27,7 +27,7 @@ internal sealed class FakeProc : IDisposable
         Directory.CreateDirectory(Path.Combine(directory, "task", $"{pid}"));
         File.WriteAllText(
             Path.Combine(directory, "stat"),
-            $"{pid} ({name}) S 1 {pid} {pid} 0 -1 4194560 100 0 0 0 {user} {system} {childrenUser} {childrenSystem} 20 0 1 0 100 0 0\n"
+            $"{pid} ({name}) S 1 {pid} {pid} 0 -1 4194560 100 0 0 0 {userTicks} {systemTicks} {childrenUser} {childrenSystem} 20 0 1 0 100 0 0\n"
         );
         File.WriteAllText(
             Path.Combine(directory, "smaps_rollup"),

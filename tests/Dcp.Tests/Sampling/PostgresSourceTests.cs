@@ -12,36 +12,36 @@ public sealed class PostgresSourceTests
     {
         PostgresCounters counters = new(_time);
         Dictionary<string, double> values = [];
-        counters.Translate(Totals(1), isTimed: true, isWalTimed: true, values);
+        counters.Translate(Totals(1), isIoTimed: true, isWalTimed: true, values);
         Assert.Empty(values);
 
         _time.Advance(2);
-        counters.Translate(Totals(2), isTimed: true, isWalTimed: true, values);
+        counters.Translate(Totals(2), isIoTimed: true, isWalTimed: true, values);
 
         Assert.Equal(500, values[MetricTable.Transactions]);
         Assert.Equal(5, values[MetricTable.NewSessions]);
-        Assert.Equal(0.25, values[MetricTable.BlockRead]);
+        Assert.Equal(0.25, values[MetricTable.BlockReadTime]);
         Assert.Equal(25, values[MetricTable.BlockWrites]);
         Assert.Equal(10, values[MetricTable.WalSyncs]);
-        Assert.Equal(4, values[MetricTable.WalSync]);
+        Assert.Equal(4, values[MetricTable.WalSyncTime]);
     }
 
     [Fact]
-    public void A_time_that_is_not_measured_is_no_zero()
+    public void An_unmeasured_time_is_missing_rather_than_zero()
     {
         PostgresCounters counters = new(_time);
         Dictionary<string, double> values = [];
-        counters.Translate(Totals(1), isTimed: false, isWalTimed: false, values);
+        counters.Translate(Totals(1), isIoTimed: false, isWalTimed: false, values);
         _time.Advance(1);
-        counters.Translate(Totals(2), isTimed: false, isWalTimed: false, values);
+        counters.Translate(Totals(2), isIoTimed: false, isWalTimed: false, values);
 
-        Assert.False(values.ContainsKey(MetricTable.BlockRead));
-        Assert.False(values.ContainsKey(MetricTable.WalSync));
+        Assert.False(values.ContainsKey(MetricTable.BlockReadTime));
+        Assert.False(values.ContainsKey(MetricTable.WalSyncTime));
         Assert.Equal(20, values[MetricTable.WalSyncs]);
     }
 
     [Fact]
-    public void Statements_are_what_grew_since_the_runs_start()
+    public void Statement_activity_is_the_increase_since_the_run_started()
     {
         PostgresStatements statements = new(_time);
         statements.AddText(1, "UPDATE  a\n SET b = $1");
@@ -69,7 +69,7 @@ public sealed class PostgresSourceTests
         {
             _time.Advance(seconds);
             Dictionary<string, double> metrics = [];
-            statements.Add(
+            statements.AddReading(
                 totals.ToDictionary(one => one.Id, one => new PostgresStatements.Totals(one.Calls, one.Ms, one.Rows)),
                 metrics
             );

@@ -32,14 +32,14 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_quick_reading_after_a_slow_one_shows_no_more_than_there_is()
+    public async Task A_quick_reading_after_a_slow_one_does_not_overstate_CPU_use()
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 4);
         _proc.WriteProcess(10, "postgres", 0, 0);
         ProcessSource source = new(new ProcFiles(_proc.Root), 10, "cpu", null, new ScriptedTime(0, 4, 5, 5));
         await Read(source);
 
-        // 3 s on one core between the middles of both readings, of which the first took 4 s.
+        // The first reading took 4 s, so the midpoints of the readings are 3 s apart. One core was busy meanwhile.
         _proc.WriteProcess(10, "postgres", 300, 0);
 
         Assert.Equal(25, (await Read(source))["cpu"], 6);
@@ -82,7 +82,7 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task With_many_processes_memory_is_read_of_some_at_a_time()
+    public async Task The_memory_of_many_processes_is_read_in_batches()
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
         _proc.WriteProcess(10, "postgres", 0, 0, pssKb: 1024);
@@ -99,7 +99,7 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_has_exited_is_a_gap()
+    public async Task An_exited_process_yields_no_values()
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
 
@@ -119,20 +119,20 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task Disks_are_counted_once_and_what_is_in_memory_not_at_all()
+    public async Task Disk_rates_exclude_partitions_loop_devices_and_zram()
     {
         HostSource source = new(new ProcFiles(_proc.Root), _time);
-        Disks(vda: (1000, 500), nvme: (10, 20));
+        WriteDiskStats(vda: (1000, 500), nvme: (10, 20));
         Assert.Empty(await Read(source));
 
         _time.Advance(2);
-        Disks(vda: (1100, 900), nvme: (14, 20));
+        WriteDiskStats(vda: (1100, 900), nvme: (14, 20));
 
         var values = await Read(source);
         Assert.Equal(52, values[MetricTable.DiskReads]);
         Assert.Equal(200, values[MetricTable.DiskWrites]);
 
-        void Disks((int Reads, int Writes) vda, (int Reads, int Writes) nvme) =>
+        void WriteDiskStats((int Reads, int Writes) vda, (int Reads, int Writes) nvme) =>
             _proc.Write(
                 "diskstats",
                 $"""
@@ -180,7 +180,7 @@ public sealed class ProcessSourceTests : IDisposable
         _proc.Write("11/schedstat", "5 5000000000 1200\n");
         _proc.Write("12/schedstat", "5 1000000000 1000\n");
 
-        // 3 s and 1 s of waiting in 2 s; over 2,000 turns.
+        // Two processes waited 3 s and 1 s within 2 s, over 2,000 time slices in total.
         var values = await Read(source);
         Assert.Equal(2, values[MetricTable.RunQueue], 6);
         Assert.Equal(2, values[MetricTable.SchedulingMean], 6);
@@ -204,7 +204,7 @@ public sealed class ProcessSourceTests : IDisposable
 
     private ProcessSource NewSource() => new(new ProcFiles(_proc.Root), 10, "cpu", "memory", _time);
 
-    /// <summary>A clock that shows these seconds, one after the other.</summary>
+    /// <summary>A clock that returns the given seconds, one per call.</summary>
     private sealed class ScriptedTime(params int[] seconds) : TimeProvider
     {
         private int _next;

@@ -8,8 +8,8 @@ public sealed class SamplerTests
     public async Task A_source_that_fails_leaves_a_gap_and_the_others_are_read()
     {
         var start = DateTimeOffset.UtcNow.AddSeconds(-2);
-        Source broken = new("broken", fails: true);
-        Source good = new("good", fails: false);
+        FakeSource broken = new("broken", fails: true);
+        FakeSource good = new("good", fails: false);
         var sampler = Sampler.Start([broken, good], TimeProvider.System);
 
         var samples = await sampler.StopAsync(start);
@@ -17,28 +17,28 @@ public sealed class SamplerTests
         Assert.NotEmpty(samples);
         Assert.All(samples, sample => Assert.Equal(["good"], sample.Values.Keys));
         Assert.All(samples, sample => Assert.InRange(sample.Second, 2, 600));
-        Assert.True(broken.Disposed && good.Disposed);
+        Assert.True(broken.IsDisposed && good.IsDisposed);
     }
 
     [Fact]
     public async Task Samples_from_before_the_run_are_skipped()
     {
-        var sampler = Sampler.Start([new Source("good", fails: false)], TimeProvider.System);
+        var sampler = Sampler.Start([new FakeSource("good", fails: false)], TimeProvider.System);
 
         Assert.Empty(await sampler.StopAsync(DateTimeOffset.UtcNow.AddHours(1)));
     }
 
     [Fact]
-    public void Readings_of_one_second_are_one_sample()
+    public void Readings_of_different_metrics_within_a_second_are_merged()
     {
         var start = DateTimeOffset.UnixEpoch;
         Sampler.Reading[] readings =
         [
-            At(0.1, ("a", 1)),
-            At(0.8, ("b", 2)),
-            At(1.2, ("a", 3)),
-            At(1.9, ("a", 4)),
-            At(2.5, ("b", 5)),
+            ReadingAt(0.1, ("a", 1)),
+            ReadingAt(0.8, ("b", 2)),
+            ReadingAt(1.2, ("a", 3)),
+            ReadingAt(1.9, ("a", 4)),
+            ReadingAt(2.5, ("b", 5)),
         ];
 
         var samples = Sampler.Merge(readings, start);
@@ -46,7 +46,7 @@ public sealed class SamplerTests
         Assert.Equal([0.1, 1.2, 1.9, 2.5], samples.Select(sample => sample.Second));
         Assert.Equal(new Dictionary<string, double> { ["a"] = 1, ["b"] = 2 }, samples[0].Values);
 
-        Sampler.Reading At(double second, (string Key, double Value) value) =>
+        Sampler.Reading ReadingAt(double second, (string Key, double Value) value) =>
             new(start.AddSeconds(second), new Dictionary<string, double> { [value.Key] = value.Value });
     }
 
@@ -68,27 +68,27 @@ public sealed class SamplerTests
     [Fact]
     public async Task The_final_reading_is_made_once_and_a_failure_does_not_affect_other_sources()
     {
-        Source broken = new("broken", fails: true);
-        Source good = new("good", fails: false);
+        FakeSource broken = new("broken", fails: true);
+        FakeSource good = new("good", fails: false);
         var sampler = Sampler.Start([broken, good], TimeProvider.System);
 
         await sampler.StopAsync(DateTimeOffset.UtcNow);
 
-        Assert.Equal(1, good.Finished);
-        Assert.True(good.Disposed);
+        Assert.Equal(1, good.FinishCount);
+        Assert.True(good.IsDisposed);
     }
 
-    private sealed class Source(string name, bool fails) : ISampleSource
+    private sealed class FakeSource(string name, bool fails) : ISampleSource
     {
-        public bool Disposed { get; private set; }
+        public bool IsDisposed { get; private set; }
 
-        public int Finished { get; private set; }
+        public int FinishCount { get; private set; }
 
         public Task FinishAsync(CancellationToken cancellation)
         {
             if (fails)
                 throw new InvalidOperationException("broken");
-            Finished++;
+            FinishCount++;
             return Task.CompletedTask;
         }
 
@@ -102,7 +102,7 @@ public sealed class SamplerTests
 
         public ValueTask DisposeAsync()
         {
-            Disposed = true;
+            IsDisposed = true;
             return ValueTask.CompletedTask;
         }
     }

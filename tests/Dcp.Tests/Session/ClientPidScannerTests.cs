@@ -8,23 +8,23 @@ namespace Dcp.Tests.Session;
 
 public sealed class ClientPidScannerTests
 {
-    private const int Client = 1342177280;
+    private const int ClientPid = 1342177280;
 
     [Theory]
     [InlineData("select pg_terminate_backend(1342177280)", "select pg_terminate_backend(      4711)")]
     [InlineData("select f('1342177280', 1342177280);", "select f('      4711',       4711);")]
     [InlineData("select a1342177280, 1342177280e0, 13421772800, $1342177280", null)]
     [InlineData("select 1342177281, 4294967295, 0342177280", null)]
-    public void In_a_query_a_number_by_itself_is_replaced(string sql, string? expected) =>
+    public void A_pid_in_a_query_is_replaced_only_as_a_whole_number(string sql, string? expected) =>
         Assert.Equal(expected ?? sql, ReplacePids(output => FrontendMessages.WriteQuery(output, sql)));
 
     [Fact]
-    public void A_statement_is_changed_only_where_it_runs_at_once_and_has_no_name()
+    public void A_Parse_is_rewritten_only_if_unnamed_and_executed_in_the_same_batch()
     {
         const string Sql = "select 1342177280";
-        Assert.Contains("select       4711", Batch("", Sql, executes: true), StringComparison.Ordinal);
-        Assert.Contains(Sql, Batch("", Sql, executes: false), StringComparison.Ordinal);
-        Assert.Contains(Sql, Batch("name", Sql, executes: true), StringComparison.Ordinal);
+        Assert.Contains("select       4711", ReplacePidsInBatch("", Sql, executes: true), StringComparison.Ordinal);
+        Assert.Contains(Sql, ReplacePidsInBatch("", Sql, executes: false), StringComparison.Ordinal);
+        Assert.Contains(Sql, ReplacePidsInBatch("name", Sql, executes: true), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -51,7 +51,7 @@ public sealed class ClientPidScannerTests
             .Seeded()
             .Sample(bytes => ClientPidScanner.Scan([(byte)'B', 0, 0, 0, 60, .. bytes]).Pids.Count() >= 0);
 
-    private static string Batch(string name, string sql, bool executes) =>
+    private static string ReplacePidsInBatch(string name, string sql, bool executes) =>
         ReplacePids(output =>
         {
             FrontendMessages.WriteParse(output, name, sql);
@@ -60,13 +60,15 @@ public sealed class ClientPidScannerTests
             FrontendMessages.WriteSync(output);
         });
 
-    /// <summary>The messages after the client's id was replaced, in which nothing else may have changed.</summary>
+    /// <summary>
+    /// Returns the messages with the client's pid replaced, and asserts that their length is unchanged.
+    /// </summary>
     private static string ReplacePids(Action<IBufferWriter<byte>> write)
     {
         ArrayBufferWriter<byte> output = new();
         write(output);
         var ids = ClientPidScanner.Scan(output.WrittenSpan);
-        ids.Replace(Client, 4711);
+        ids.Replace(ClientPid, 4711);
         Assert.Equal(output.WrittenCount, ids.Messages.Length);
         return Encoding.Latin1.GetString(ids.Messages).TrimEnd('\0')[(output.WrittenSpan[0] == 'Q' ? 5 : 0)..];
     }

@@ -12,22 +12,22 @@ namespace Dcp.Tests.Session;
 /// </summary>
 internal sealed class FakeLdapServer : IAsyncDisposable
 {
-    private const string Entry = "uid=erin,dc=x";
+    private const string EntryDn = "uid=erin,dc=x";
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly Task _serving;
+    private readonly Task _serveTask;
 
     internal FakeLdapServer()
     {
         _listener.Start();
-        _serving = ServeAsync();
+        _serveTask = ServeAsync();
     }
 
     internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     internal int SearchResultCount { get; set; } = 1;
 
-    /// <summary>The result of every bind; null: what the password deserves.</summary>
+    /// <summary>The result code forced for every bind, or null to check the password.</summary>
     internal int? BindResult { get; init; }
 
     /// <summary>The names that were bound, in order.</summary>
@@ -36,7 +36,7 @@ internal sealed class FakeLdapServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _listener.Stop();
-        await _serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _serveTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _listener.Dispose();
     }
 
@@ -53,7 +53,7 @@ internal sealed class FakeLdapServer : IAsyncDisposable
         }
     }
 
-    /// <summary>The requests of a login are short, and come one at a time.</summary>
+    /// <summary>Responds to one whole request. A login's requests are short and not pipelined.</summary>
     private byte[] Respond(ReadOnlyMemory<byte> request)
     {
         var message = new AsnReader(request, AsnEncodingRules.BER).ReadSequence();
@@ -65,29 +65,30 @@ internal sealed class FakeLdapServer : IAsyncDisposable
             [
                 .. Enumerable
                     .Range(0, SearchResultCount)
-                    .SelectMany(_ => Message(id, 4, w => w.WriteOctetString(Encoding.UTF8.GetBytes(Entry)))),
-                .. Result(id, 5, 0),
+                    .SelectMany(_ => EncodeMessage(id, 4, w => w.WriteOctetString(Encoding.UTF8.GetBytes(EntryDn)))),
+                .. EncodeResult(id, 5, 0),
             ];
         Assert.True(body.TryReadInt32(out var version));
         var name = Encoding.UTF8.GetString(body.ReadOctetString());
         var password = Encoding.UTF8.GetString(body.ReadOctetString(new Asn1Tag(TagClass.ContextSpecific, 0)));
         Assert.Equal(3, version);
         BoundNames.Add(name);
-        return Result(
+        return EncodeResult(
             id,
             1,
-            BindResult ?? (name.Length == 0 || password.Length == 0 || (name == Entry && password == "sesame") ? 0 : 49)
+            BindResult
+                ?? (name.Length == 0 || password.Length == 0 || (name == EntryDn && password == "sesame") ? 0 : 49)
         );
     }
 
-    private static byte[] Result(int id, int operation, int code) => Message(id, operation, writer =>
+    private static byte[] EncodeResult(int id, int operation, int code) => EncodeMessage(id, operation, writer =>
         {
             writer.WriteEncodedValue(code < 128 ? [0x0A, 1, (byte)code] : [0x0A, 2, (byte)(code >> 8), (byte)code]);
             writer.WriteOctetString([]);
             writer.WriteOctetString([]);
         });
 
-    private static byte[] Message(int id, int operation, Action<AsnWriter> write)
+    private static byte[] EncodeMessage(int id, int operation, Action<AsnWriter> write)
     {
         AsnWriter writer = new(AsnEncodingRules.BER);
         using (writer.PushSequence())

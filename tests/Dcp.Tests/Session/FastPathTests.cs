@@ -5,11 +5,11 @@ using Dcp.Server.Sql;
 namespace Dcp.Tests.Session;
 
 /// <summary>
-/// A plain query takes the short way, which does not look at its other facts.
+/// A plain query takes the fast path, which ignores the rest of the SQL analysis.
 /// </summary>
 public sealed class FastPathTests
 {
-    private static readonly string[] s_words =
+    private static readonly string[] s_sqlFragments =
     [
         "select ",
         "SELECT 1",
@@ -48,13 +48,13 @@ public sealed class FastPathTests
 
     [Fact]
     public void A_fast_path_query_resets_nothing_and_deallocates_nothing() =>
-        Gen.Int[0, s_words.Length - 1]
+        Gen.Int[0, s_sqlFragments.Length - 1]
             .Array[0, 12]
             .Seeded()
             .Sample(
                 words =>
                 {
-                    var text = string.Concat(words.Select(word => s_words[word]));
+                    var text = string.Concat(words.Select(word => s_sqlFragments[word]));
                     var sql = Encoding.UTF8.GetBytes(text);
                     if (!SqlAnalysis.Analyze(sql, default, SchemaEffects.Untracked).IsPlain)
                         return;

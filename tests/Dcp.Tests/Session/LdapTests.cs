@@ -18,7 +18,7 @@ public sealed class LdapTests
         Assert.Equal(["one", "two"], options.Servers);
         Assert.Equal(
             (1389, true, false, "uid=", ",dc=example,dc=net", null),
-            (options.Port, options.StartTls, options.UsesLdaps, options.Prefix, options.Suffix, options.BaseDn)
+            (options.Port, options.UsesStartTls, options.UsesLdaps, options.Prefix, options.Suffix, options.BaseDn)
         );
     }
 
@@ -38,7 +38,7 @@ public sealed class LdapTests
 
         Assert.Equal(
             ("dc=x", port, attribute, scope, filter),
-            (options.BaseDn, options.Port, options.Attribute, options.Scope, options.Filter)
+            (options.BaseDn, options.Port, options.SearchAttribute, options.Scope, options.Filter)
         );
     }
 
@@ -49,10 +49,10 @@ public sealed class LdapTests
     [InlineData("ldapurl=\"ftp://h/\"", "ldapurl must begin with ldap:// or ldaps://")]
     [InlineData("ldapurl=\"ldaps://h/\" ldaptls=1", "ldaps and ldaptls are mutually exclusive")]
     [InlineData("ldapserver=\"h", "unterminated quoted string")]
-    public void Options_that_make_no_sense_are_rejected(string text, string expected)
+    public void Invalid_options_are_rejected(string text, string expected)
     {
-        Assert.Null(LdapOptions.Parse(text, out var wrong));
-        Assert.Equal(expected, wrong);
+        Assert.Null(LdapOptions.Parse(text, out var error));
+        Assert.Equal(expected, error);
     }
 
     [Theory]
@@ -83,7 +83,7 @@ public sealed class LdapTests
         Assert.False(LdapFilter.TryWrite(filter, new AsnWriter(AsnEncodingRules.BER)));
 
     [Fact]
-    public void A_users_name_cannot_change_what_a_filter_asks() =>
+    public void A_user_name_cannot_inject_filter_syntax() =>
         Gen.String[Gen.Char["ab*()\\\0&|!=ü"], 0, 20]
             .Seeded()
             .Sample(name =>
@@ -106,7 +106,7 @@ public sealed class LdapTests
         Assert.Equal(expected, Ldap.EscapeName(user));
 
     [Fact]
-    public async Task A_server_that_is_not_there_is_a_reason_and_no_exception() =>
+    public async Task An_unreachable_server_returns_an_error_instead_of_throwing() =>
         Assert.StartsWith(
             "ldap: 127.0.0.1: ",
             await CheckAsync("ldapserver=127.0.0.1 ldapport=1"),
@@ -117,22 +117,22 @@ public sealed class LdapTests
     [InlineData("ldapprefix=\"uid=\" ldapsuffix=\",dc=x\"", "uid=erin,dc=x")]
     [InlineData("ldapbasedn=\"dc=x\"", "|uid=erin,dc=x")]
     [InlineData("ldapbasedn=\"dc=x\" ldapsearchfilter=\"(mail=$username)\"", "|uid=erin,dc=x")]
-    public async Task The_LDAP_server_verifies_a_password(string mode, string bound)
+    public async Task The_LDAP_server_verifies_a_password(string mode, string boundNames)
     {
         await using FakeLdapServer directory = new();
         var options = $"ldapserver=127.0.0.1 ldapport={directory.Port} {mode}";
 
         Assert.Null(await CheckAsync(options));
-        Assert.Equal(bound, string.Join('|', directory.BoundNames));
+        Assert.Equal(boundNames, string.Join('|', directory.BoundNames));
         Assert.Equal("ldap: password does not match", await CheckAsync(options, "guess"));
     }
 
     [Theory]
     [InlineData(0, "ldap: no entry for the user")]
     [InlineData(2, "ldap: more than one entry for the user")]
-    public async Task Only_one_entry_may_be_the_users(int found, string expected)
+    public async Task The_user_search_must_find_exactly_one_entry(int resultCount, string expected)
     {
-        await using FakeLdapServer directory = new() { SearchResultCount = found };
+        await using FakeLdapServer directory = new() { SearchResultCount = resultCount };
 
         Assert.Equal(expected, await CheckAsync($"ldapserver=127.0.0.1 ldapport={directory.Port} ldapbasedn=dc=x"));
     }
@@ -165,7 +165,7 @@ public sealed class LdapTests
     }
 
     [Fact]
-    public async Task A_certificate_file_that_cannot_be_read_is_a_reason_and_no_exception()
+    public async Task An_unreadable_CA_file_returns_an_error_instead_of_throwing()
     {
         await using FakeLdapServer directory = new();
         using TempFolder folder = new();
@@ -181,16 +181,16 @@ public sealed class LdapTests
     private static Task<string?> CheckAsync(string options, string password = "sesame", TimeProvider? clock = null) =>
         Ldap.CheckAsync(options, "erin", password, TimeSpan.FromSeconds(30), clock ?? TimeProvider.System);
 
-    /// <summary>The first time limit is over at once, and the others never are.</summary>
+    /// <summary>A clock whose first timer fires at once. Later timers never fire.</summary>
     private sealed class FirstTimerExpiredTime : TimeProvider
     {
-        private bool _isSecond;
+        private bool _hasFired;
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            if (!_isSecond)
+            if (!_hasFired)
                 callback(state);
-            _isSecond = true;
+            _hasFired = true;
             return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
         }
     }

@@ -6,7 +6,7 @@ namespace Dcp.Tests.Session;
 
 public sealed class LoginPenaltyTests
 {
-    private static readonly IPAddress s_guesser = IPAddress.Parse("10.0.0.1");
+    private static readonly IPAddress s_attackerAddress = IPAddress.Parse("10.0.0.1");
 
     private readonly ManualTime _time = new();
 
@@ -14,7 +14,10 @@ public sealed class LoginPenaltyTests
     public void Each_failure_costs_more_than_the_one_before_up_to_a_second()
     {
         LoginPenalty penalty = new(_time);
-        double[] delays = [.. Enumerable.Range(0, 9).Select(_ => penalty.RecordFailure(s_guesser).TotalMilliseconds)];
+        double[] delays =
+        [
+            .. Enumerable.Range(0, 9).Select(_ => penalty.RecordFailure(s_attackerAddress).TotalMilliseconds),
+        ];
 
         Assert.Equal([0, 20, 40, 80, 160, 320, 640, 1000, 1000], delays);
     }
@@ -24,7 +27,7 @@ public sealed class LoginPenaltyTests
     {
         LoginPenalty penalty = new(_time);
         for (var i = 0; i < 5; i++)
-            penalty.RecordFailure(s_guesser);
+            penalty.RecordFailure(s_attackerAddress);
 
         Assert.Equal(TimeSpan.Zero, penalty.RecordFailure(IPAddress.Parse("10.0.0.2")));
     }
@@ -34,9 +37,9 @@ public sealed class LoginPenaltyTests
     {
         LoginPenalty penalty = new(_time);
         for (var i = 0; i < 5; i++)
-            penalty.RecordFailure(s_guesser);
+            penalty.RecordFailure(s_attackerAddress);
         _time.Advance(60);
 
-        Assert.Equal(TimeSpan.Zero, penalty.RecordFailure(s_guesser));
+        Assert.Equal(TimeSpan.Zero, penalty.RecordFailure(s_attackerAddress));
     }
 }

@@ -20,27 +20,27 @@ public sealed class RelayAllocationTests
 {
     private const int FewClients = 3;
     private const int ManyClients = 16;
-    private const int Warmup = 500;
+    private const int WarmupTransactions = 500;
 
     /// <summary>
-    /// The cost of a transaction is in every round; heartbeats only happen in some, and more often on slower machines.
-    /// So the lowest value is used, and a round that is low enough is the last.
+    /// Heartbeats add to the cost of some rounds, more often on slow machines. So the cheapest round counts, and
+    /// measuring stops at the first round within the limit.
     /// </summary>
-    private const int Rounds = 50;
+    private const int MaxRounds = 50;
 
-    /// <summary>Of all clients in a round.</summary>
+    /// <summary>The total over all clients.</summary>
     private const int TransactionsPerRound = 1600;
 
     /// <summary>
-    /// For all transactions of a round: the counting itself. The smallest object has 24 bytes, so one for each
-    /// transaction would be more than four times as much.
+    /// The allowance per round, for the measurement's own allocations. One minimal object (24 bytes) per transaction
+    /// would exceed it more than four times.
     /// </summary>
     private const int MaxAllocatedBytes = 8 * 1024;
 
     /// <summary>
-    /// Keys that keep the watch's timers out of a round, and all reads on the standby, on a slow machine too.
+    /// Settings that keep lag polls out of a round and all reads on the standby, even on a slow machine.
     /// </summary>
-    private const string LongLagTimers = "lag_inter=10s reads_wait=30s max_lag=60s";
+    private const string LongLagSettings = "lag_inter=10s reads_wait=30s max_lag=60s";
 
     [Theory]
     [InlineData(1, 1, Protocol.Simple)]
@@ -63,7 +63,7 @@ public sealed class RelayAllocationTests
 
         Assert.True(
             allocated <= MaxAllocatedBytes,
-            $"{allocated} bytes for {clients * GetTransactions(clients)} transactions"
+            $"{allocated} bytes for {clients * GetTransactionsPerClient(clients)} transactions"
         );
     }
 
@@ -71,7 +71,7 @@ public sealed class RelayAllocationTests
     [InlineData(Protocol.Simple)]
     [InlineData(Protocol.Extended)]
     [InlineData(Protocol.Prepared)]
-    public async Task A_statement_that_is_listed_already_allocates_nothing(Protocol protocol)
+    public async Task An_already_tracked_statement_allocates_nothing(Protocol protocol)
     {
         var (allocated, _) = await MeasureCostAsync(
             FewClients,
@@ -83,7 +83,7 @@ public sealed class RelayAllocationTests
 
         Assert.True(
             allocated <= MaxAllocatedBytes,
-            $"{allocated} bytes for {FewClients * GetTransactions(FewClients)} transactions"
+            $"{allocated} bytes for {FewClients * GetTransactionsPerClient(FewClients)} transactions"
         );
     }
 
@@ -102,17 +102,16 @@ public sealed class RelayAllocationTests
             standby: standby
         );
 
-        Assert.InRange(standby.Requests, Warmup + TransactionsPerRound, int.MaxValue);
+        Assert.InRange(standby.RequestCount, WarmupTransactions + TransactionsPerRound, int.MaxValue);
         Assert.True(
             allocated <= MaxAllocatedBytes,
-            $"{allocated} bytes for {FewClients * GetTransactions(FewClients)} transactions"
+            $"{allocated} bytes for {FewClients * GetTransactionsPerClient(FewClients)} transactions"
         );
     }
 
     /// <summary>
-    /// One sends the query and waits for the response, one sends the response and waits for the next query. What comes
-    /// in two pieces takes one more. Of several clients one call serves as many as have something to do, so that they
-    /// take no more than that each.
+    /// One call sends the query and waits for the response; the other sends the response and waits for the next query.
+    /// A split message costs one more. With several clients, one call serves all that are ready.
     /// </summary>
     [UringTheory]
     [InlineData(1, Protocol.Simple)]
@@ -123,7 +122,7 @@ public sealed class RelayAllocationTests
     [InlineData(ManyClients, Protocol.Prepared)]
     public async Task A_transaction_takes_two_system_calls_at_most(int clients, Protocol protocol)
     {
-        var transactions = clients * GetTransactions(clients);
+        var transactions = clients * GetTransactionsPerClient(clients);
         var max = (transactions * 2) + (transactions / 10);
 
         var (_, calls) = await MeasureCostAsync(clients, clients, protocol, cost => cost.Calls <= max);
@@ -132,12 +131,12 @@ public sealed class RelayAllocationTests
     }
 
     /// <summary>
-    /// Bytes allocated and system calls made on the reactor in steady state: the least of all rounds up to the first
-    /// that is good enough.
+    /// Bytes allocated and system calls made on the reactor in steady state: the minimum over all rounds, stopping at
+    /// the first that is low enough.
     /// </summary>
     private static async Task<(long Allocated, long Calls)> MeasureCostAsync(
         int poolSize,
-        int count,
+        int clientCount,
         Protocol protocol,
         Predicate<(long Allocated, long Calls)> isEnough,
         string settings = "",
@@ -145,29 +144,29 @@ public sealed class RelayAllocationTests
     )
     {
         using FixedDatabase database = new();
-        await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { ReactorCount = 1 });
         var hosts = standby is null
             ? $"host=127.0.0.1 port={database.Port}"
-            : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement {LongLagTimers}";
+            : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement {LongLagSettings}";
         var config = CreateConfig(hosts, Ports.Reserve(), poolSize, settings);
         await using Pooler pooler = new(config, transport, NullLogger.Instance);
         await pooler.StartAsync();
         var address = (IPEndPoint)pooler.EndPoints.First();
-        var clients = Enumerable.Range(0, count).Select(_ => new FixedClient(address, protocol)).ToArray();
+        var clients = Enumerable.Range(0, clientCount).Select(_ => new FixedClient(address, protocol)).ToArray();
         // A new client reads from the primary at first, some longer than others.
         int before;
         do
         {
-            before = standby?.Requests ?? 0;
-            await RunAsync(clients, Warmup);
-        } while (standby is not null && standby.Requests - before < Warmup * count);
+            before = standby?.RequestCount ?? 0;
+            await RunAsync(clients, WarmupTransactions);
+        } while (standby is not null && standby.RequestCount - before < WarmupTransactions * clientCount);
 
         var (allocated, calls) = (long.MaxValue, long.MaxValue);
-        for (var round = 0; round < Rounds && !isEnough((allocated, calls)); round++)
+        for (var round = 0; round < MaxRounds && !isEnough((allocated, calls)); round++)
         {
-            var start = await CountAsync(transport.Reactors[0]);
-            await RunAsync(clients, GetTransactions(count));
-            var end = await CountAsync(transport.Reactors[0]);
+            var start = await ReadCountersAsync(transport.Reactors[0]);
+            await RunAsync(clients, GetTransactionsPerClient(clientCount));
+            var end = await ReadCountersAsync(transport.Reactors[0]);
             (allocated, calls) = (
                 Math.Min(allocated, end.Allocated - start.Allocated),
                 Math.Min(calls, end.Calls - start.Calls)
@@ -179,8 +178,8 @@ public sealed class RelayAllocationTests
         return (allocated, calls);
     }
 
-    /// <summary>Of each client, so that all do the same together.</summary>
-    private static int GetTransactions(int clients) => TransactionsPerRound / clients;
+    /// <summary>Divides a round evenly, so that the total does not depend on the number of clients.</summary>
+    private static int GetTransactionsPerClient(int clients) => TransactionsPerRound / clients;
 
     /// <summary>Protocols for a transaction, as in pgbench.</summary>
     public enum Protocol
@@ -206,7 +205,7 @@ public sealed class RelayAllocationTests
             )
         );
 
-    private static Task<(long Allocated, long Calls)> CountAsync(Reactor reactor)
+    private static Task<(long Allocated, long Calls)> ReadCountersAsync(Reactor reactor)
     {
         TaskCompletionSource<(long, long)> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reactor.Post(() => done.SetResult((GC.GetAllocatedBytesForCurrentThread(), reactor.SyscallCount)));
@@ -234,7 +233,7 @@ public sealed class RelayAllocationTests
         return config ?? throw new InvalidOperationException(string.Join('\n', problems));
     }
 
-    /// <summary>Bytes as one message.</summary>
+    /// <summary>Frames a body as a protocol message.</summary>
     private static byte[] Message(char type, string body) =>
         [
             (byte)type,
@@ -242,11 +241,11 @@ public sealed class RelayAllocationTests
             .. Encoding.Latin1.GetBytes(body),
         ];
 
-    private static readonly byte[] s_complete = Message('C', "SELECT 1\0");
+    private static readonly byte[] s_commandComplete = Message('C', "SELECT 1\0");
 
-    private static readonly byte[] s_row = [.. Message('D', "\0\u0001\0\0\0\u00011"), .. s_complete];
+    private static readonly byte[] s_rowAndComplete = [.. Message('D', "\0\u0001\0\0\0\u00011"), .. s_commandComplete];
 
-    private static readonly byte[] s_response = [.. s_row, .. Message('Z', "I")];
+    private static readonly byte[] s_response = [.. s_rowAndComplete, .. Message('Z', "I")];
 
     private static readonly byte[] s_bind = Message('B', "\0mine\0\0\0\0\0\0\0");
 
@@ -318,24 +317,24 @@ public sealed class RelayAllocationTests
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly bool _isStandby;
-        private int _requests;
+        private int _requestCount;
 
         internal FixedDatabase(bool isStandby = false)
         {
             _isStandby = isStandby;
             _listener.Start();
-            Start(Accept);
+            StartThread(Accept);
         }
 
         internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-        internal int Requests => Volatile.Read(ref _requests);
+        internal int RequestCount => Volatile.Read(ref _requestCount);
 
-        private string IsStandby => _isStandby ? "on" : "off";
+        private string InHotStandbyValue => _isStandby ? "on" : "off";
 
         public void Dispose() => _listener.Dispose();
 
-        private static void Start(ThreadStart work) => new Thread(work) { IsBackground = true }.Start();
+        private static void StartThread(ThreadStart work) => new Thread(work) { IsBackground = true }.Start();
 
         private void Accept()
         {
@@ -345,16 +344,16 @@ public sealed class RelayAllocationTests
                 {
                     var socket = _listener.AcceptSocket();
                     socket.NoDelay = true;
-                    Start(() => Serve(socket));
+                    StartThread(() => Serve(socket));
                 }
             }
             catch (Exception e) when (e is SocketException or InvalidOperationException)
             {
-                // The test is over, which a listener says in two ways.
+                // The test is over: a disposed listener throws either exception.
             }
         }
 
-        /// <summary>The response to what came, which is whole messages.</summary>
+        /// <summary>Builds the response to a sequence of complete messages.</summary>
         private byte[] Respond(ReadOnlySpan<byte> messages)
         {
             List<byte> response = [];
@@ -373,10 +372,16 @@ public sealed class RelayAllocationTests
                         (byte)'B' => Message('2', ""),
                         (byte)'D' when messages[5] == 'S' => [.. Message('t', "\0\0"), .. Message('n', "")],
                         (byte)'C' => Message('3', ""),
-                        (byte)'E' => s_row,
+                        (byte)'E' => s_rowAndComplete,
                         (byte)'S' => Message('Z', "I"),
-                        (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => Position,
-                        (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => Row("n", "1", "", "0", ""),
+                        (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => WalPositionResponse,
+                        (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => RowResponse(
+                            "n",
+                            "1",
+                            "",
+                            "0",
+                            ""
+                        ),
                         (byte)'Q' => s_response,
                         _ => [],
                     }
@@ -384,24 +389,25 @@ public sealed class RelayAllocationTests
                 messages = messages[length..];
             }
 
-            Interlocked.Increment(ref _requests);
+            Interlocked.Increment(ref _requestCount);
             return [.. response];
         }
 
-        /// <summary>The host's place in the log, which nothing is written to.</summary>
-        private byte[] Position => Row(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms", "f");
+        /// <summary>The response to a WAL poll. The position never advances.</summary>
+        private byte[] WalPositionResponse =>
+            RowResponse(_isStandby ? "t" : "f", "0/10", "0/10", "1:1:", "00000001", "1", "200ms", "f");
 
-        private static byte[] Row(params string[] cells)
+        private static byte[] RowResponse(params string[] cells)
         {
             var row = string.Concat(cells.Select(cell => $"\0\0\0{(char)cell.Length}{cell}"));
-            return [.. Message('D', $"\0{(char)cells.Length}{row}"), .. s_complete, .. Message('Z', "I")];
+            return [.. Message('D', $"\0{(char)cells.Length}{row}"), .. s_commandComplete, .. Message('Z', "I")];
         }
 
         private void Serve(Socket socket)
         {
             using (socket)
             {
-                // The longest internal query comes in one piece, too.
+                // Large enough to receive the longest internal query in one piece.
                 var buffer = new byte[64 * 1024];
                 try
                 {
@@ -412,7 +418,7 @@ public sealed class RelayAllocationTests
                         .. Message('S', "client_encoding\0UTF8\0"),
                         .. Message('S', "DateStyle\0ISO, MDY\0"),
                         .. Message('S', "application_name\0\0"),
-                        .. Message('S', $"in_hot_standby\0{IsStandby}\0"),
+                        .. Message('S', $"in_hot_standby\0{InHotStandbyValue}\0"),
                         .. Message('S', "default_transaction_read_only\0off\0"),
                         .. Message('K', "\0\0\0\u0001\0\0\0\u0002"),
                         .. Message('Z', "I"),

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Session;
 
 public sealed partial class ResetRewriteTests
 {
-    private static readonly ParameterValues s_values = ParameterValues
+    private static readonly ParameterValues s_startupParameters = ParameterValues
         .Empty.With("DateStyle", "German")
         .With("TimeZone", "UTC")
         .With("my.own", "it's")
@@ -48,12 +48,12 @@ public sealed partial class ResetRewriteTests
     [InlineData("", null)]
     public void A_reset_is_followed_by_the_settings_of_the_startup_packet(string sql, string? expected)
     {
-        var text = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], s_values);
+        var text = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], s_startupParameters);
         Assert.Equal(
             expected,
             text is null
                 ? null
-                : AddedRegex()
+                : InsertedSetConfigRegex()
                     .Replace(Encoding.UTF8.GetString(text.Sql), match =>
                         $"{{{match.Groups[1].Value}={match.Groups[2].Value}{(match.Groups[3].Value == "true" ? " local" : "")}}}"
                     )
@@ -61,5 +61,5 @@ public sealed partial class ResetRewriteTests
     }
 
     [GeneratedRegex(@"SELECT pg_catalog\.set_config\('(.*?)','(.*?)',(true|false)\) AS dcp_restores_[0-9a-f]{16};")]
-    private static partial Regex AddedRegex();
+    private static partial Regex InsertedSetConfigRegex();
 }

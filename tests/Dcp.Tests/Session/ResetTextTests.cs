@@ -32,13 +32,13 @@ public sealed class ResetTextTests
     [InlineData("reset", false)]
     [InlineData("set", false)]
     [InlineData("", false)]
-    public void The_last_role_change_counts(string sql, bool resets)
+    public void The_last_role_change_decides_whether_the_role_was_reset(string sql, bool resets)
     {
         StartupDefaults startup = new(ParameterValues.Empty.With("role", "clerk"), canQueryServer: true);
 
         startup.OnStatement(
             SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked),
-            isAlone: true,
+            isOnlyRequest: true,
             Dialect.PostgreSql
         );
         startup.OnEvents(RelayEvents.Reset);
@@ -55,9 +55,9 @@ public sealed class ResetTextTests
     [InlineData("set x = 'default'", false)]
     [InlineData("set local x = 1", false)]
     [InlineData("set transaction read only", false)]
-    public void A_text_that_may_reset_a_setting_is_seen(string sql, bool may) =>
+    public void SQL_that_may_reset_a_setting_is_detected(string sql, bool mayReset) =>
         Assert.Equal(
-            may,
+            mayReset,
             SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked).MayReset
         );
 }

@@ -8,16 +8,16 @@ public sealed class SystemRecordTests
     [Fact]
     public void The_buffer_grows_to_fit_a_record()
     {
-        const int TooLong = 34;
-        const int Needed = 300_000;
+        const int ERange = 34;
+        const int RequiredBytes = 300_000;
         var isFound = false;
 
         Assert.True(
             SystemRecord.TryFind(
                 (record, _, length, out found) =>
                 {
-                    found = length < Needed ? 0 : record;
-                    return found == 0 ? TooLong : 0;
+                    found = length < RequiredBytes ? 0 : record;
+                    return found == 0 ? ERange : 0;
                 },
                 _ => isFound = true
             )
@@ -26,7 +26,7 @@ public sealed class SystemRecordTests
     }
 
     [Fact]
-    public void The_systems_own_records_are_found()
+    public void The_root_user_and_group_are_found_and_unknown_ones_are_not()
     {
         Assert.Equal("root", SystemUsers.GetName(0));
         Assert.Null(SystemUsers.GetName(4_000_000_001));

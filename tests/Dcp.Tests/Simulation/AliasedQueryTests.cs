@@ -26,7 +26,7 @@ public sealed class AliasedQueryTests
         other.Execute("rollback");
 
         Assert.Equal(2, world.Database.LoginCount);
-        AssertNothingIsLeft(world);
+        AssertNoAliasRemains(world);
         Assert.Equal(
             "ERROR 26000: prepared statement \"mine\" does not exist",
             other.Execute("execute mine").Error!.ToString()
@@ -52,7 +52,7 @@ public sealed class AliasedQueryTests
             Assert.Equal(["two", "two"], [two.ReadResponse().Row, two.ReadResponse().Row]);
         }
 
-        AssertNothingIsLeft(world);
+        AssertNoAliasRemains(world);
         world.AssertClean();
     }
 
@@ -97,7 +97,7 @@ public sealed class AliasedQueryTests
     }
 
     [Fact]
-    public async Task A_name_is_used_once_by_sql_or_by_the_protocol()
+    public async Task SQL_and_protocol_statements_share_one_namespace()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
@@ -117,7 +117,7 @@ public sealed class AliasedQueryTests
         other.Execute("echo between");
         Assert.Equal("mine", client.Execute("execute t").Row);
         Assert.Equal("mine", client.Execute("execute s").Row);
-        AssertNothingIsLeft(world);
+        AssertNoAliasRemains(world);
         world.AssertClean();
     }
 
@@ -129,16 +129,16 @@ public sealed class AliasedQueryTests
         {
             var client = world.Login();
             Prepare(world, client, "s", "echo well");
-            client.Activity = () =>
+            client.OnInput = () =>
             {
-                client.Activity = null;
+                client.OnInput = null;
                 client.Send(FrontendMessages.WriteTerminate);
             };
             Assert.Equal("well", client.Execute("execute s").Row);
         }
 
         Assert.Equal(1, world.Database.LoginCount);
-        AssertNothingIsLeft(world);
+        AssertNoAliasRemains(world);
         world.AssertClean();
     }
 
@@ -153,7 +153,7 @@ public sealed class AliasedQueryTests
         world.Run();
         Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal("26000", other.Execute("execute s").SqlState);
-        AssertNothingIsLeft(world);
+        AssertNoAliasRemains(world);
         world.AssertClean();
     }
 
@@ -165,7 +165,7 @@ public sealed class AliasedQueryTests
         return client.ReadResponse();
     }
 
-    private static void AssertNothingIsLeft(World world) =>
+    private static void AssertNoAliasRemains(World world) =>
         Assert.All(world.Database.Backends.SelectMany(backend => backend.Statements), name =>
             Assert.StartsWith("PGBOUNCER_", name)
         );

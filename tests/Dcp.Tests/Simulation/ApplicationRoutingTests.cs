@@ -1,6 +1,6 @@
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Entries of one CockroachDB for different kinds of work, and which clients are served by which.</summary>
+/// <summary>Routing of clients by application_name to different entries for one CockroachDB cluster.</summary>
 public sealed class ApplicationRoutingTests
 {
     private const string Entries =
@@ -29,9 +29,9 @@ public sealed class ApplicationRoutingTests
         world.AssertClean();
     }
 
-    /// <summary>RESET ALL fails in a session that reads history, as each of these does from its beginning.</summary>
+    /// <summary>RESET ALL fails while follower reads are on, and this entry turns them on at login.</summary>
     [Fact]
-    public async Task A_session_that_reads_near_is_reset_and_continues_reading_near()
+    public async Task Follower_reads_stay_enabled_after_a_server_reset()
     {
         await using var world = Start("pool_mode = session");
         for (var i = 0; i < 3; i++)
@@ -49,7 +49,7 @@ public sealed class ApplicationRoutingTests
     }
 
     [Fact]
-    public async Task A_users_own_quality_comes_before_the_entrys()
+    public async Task A_user_s_quality_of_service_overrides_the_entry_s()
     {
         await using var world = Start("", "alice = quality_of_service=critical");
         Assert.Equal(
@@ -70,7 +70,7 @@ public sealed class ApplicationRoutingTests
             {
                 Databases = Entries,
                 Settings = settings,
-                Users = users,
+                UserEntries = users,
             }
         );
         world.Database.BecomeCockroach();

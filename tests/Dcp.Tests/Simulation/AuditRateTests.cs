@@ -1,6 +1,8 @@
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Audits cost a quiet database far more than its own queries, so many pools take turns.</summary>
+/// <summary>
+/// Audits cost a quiet database far more than its own queries, so they are rate-limited across pools.
+/// </summary>
 public sealed class AuditRateTests
 {
     [Theory]

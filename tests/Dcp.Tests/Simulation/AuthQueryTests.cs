@@ -8,7 +8,7 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class AuthQueryTests
 {
-    private const string Query = "auth_user = keeper\nauth_query = secret $1\n";
+    private const string AuthQuerySettings = "auth_user = keeper\nauth_query = secret $1\n";
 
     public static TheoryData<string> Secrets =>
         [
@@ -21,7 +21,7 @@ public sealed class AuthQueryTests
     [MemberData(nameof(Secrets))]
     public async Task A_user_known_only_to_the_database_logs_in(string secret)
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = secret;
 
         Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
@@ -31,10 +31,10 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task The_user_s_servers_log_in_with_the_queried_secret()
     {
-        await using var world = World.Start($"{Query}auth_type = scram-sha-256");
-        world.Database.Method = LoginMethod.ScramSha256;
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = scram-sha-256");
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.Database.Secrets["keeper"] = world.Database.Secrets["erin"] = World.Password;
-        world.Pooler.Host.Registry.Find("app")!.CacheSecret("keeper", UserSecret.Plain(World.Password));
+        world.Pooler.Host.Registry.FindOrCreate("app")!.CacheSecret("keeper", UserSecret.Plain(World.Password));
 
         Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
         Assert.Equal(["erin", "keeper"], world.Database.Backends.Select(backend => backend.UserName).Order());
@@ -42,14 +42,14 @@ public sealed class AuthQueryTests
     }
 
     [Fact]
-    public async Task The_keys_of_a_clients_login_open_the_server_where_the_secret_is_a_scram_one()
+    public async Task With_a_SCRAM_secret_the_client_s_keys_are_used_for_the_server_login()
     {
-        await using var world = World.Start($"{Query}auth_type = scram-sha-256");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = scram-sha-256");
         var verifier = ScramVerifier.Create(System.Text.Encoding.UTF8.GetBytes(World.Password), 16).ToString();
         world.Database.Secrets["erin"] = verifier;
         world.Database.Secrets["keeper"] = World.Password;
-        world.Pooler.Host.Registry.Find("app")!.CacheSecret("keeper", UserSecret.Plain(World.Password));
-        world.Database.Method = LoginMethod.ScramSha256;
+        world.Pooler.Host.Registry.FindOrCreate("app")!.CacheSecret("keeper", UserSecret.Plain(World.Password));
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
 
         Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
         world.AssertClean();
@@ -58,13 +58,13 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task Auth_query_runs_at_each_login()
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = World.Password;
         world.Login("erin");
         world.Database.Secrets["erin"] = "another";
         var late = world.BeginLogin("erin");
 
-        Assert.Equal("28P01", late.Fatal?.SqlState);
+        Assert.Equal("28P01", late.FatalError?.SqlState);
         Assert.Equal(2, world.Database.GetExecuted("secret").Count());
         world.AssertClean();
     }
@@ -72,7 +72,7 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task Auth_query_is_not_run_for_users_in_auth_file()
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Login("alice");
 
         Assert.Empty(world.Database.GetExecuted("secret"));
@@ -85,16 +85,16 @@ public sealed class AuthQueryTests
     [InlineData(false, "password authentication failed")]
     public async Task An_unknown_user_is_rejected_like_a_wrong_password(bool isScram, string message)
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = isScram ? ScramVerifier.Create("another"u8, 16).ToString() : "another";
 
         var erin = world.BeginLogin("erin");
         var unknownUser = world.BeginLogin("nobody");
         world.AdvanceSeconds(1);
-        Assert.Equal(("28P01", message), (erin.Fatal?.SqlState, erin.Fatal?.Message));
+        Assert.Equal(("28P01", message), (erin.FatalError?.SqlState, erin.FatalError?.Message));
         Assert.Equal(
-            (erin.Fatal?.SqlState, erin.Fatal?.Message, erin.Fatal?.Detail),
-            (unknownUser.Fatal?.SqlState, unknownUser.Fatal?.Message, unknownUser.Fatal?.Detail)
+            (erin.FatalError?.SqlState, erin.FatalError?.Message, erin.FatalError?.Detail),
+            (unknownUser.FatalError?.SqlState, unknownUser.FatalError?.Message, unknownUser.FatalError?.Detail)
         );
         Assert.Equal(1, world.Log.Count("no such user: nobody"));
         world.AssertClean();
@@ -103,7 +103,7 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task A_server_that_closed_while_idle_does_not_fail_a_login()
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = World.Password;
         world.Login("erin").Terminate();
         world.AdvanceSeconds(1);
@@ -113,7 +113,7 @@ public sealed class AuthQueryTests
             backend.Kill(ErrorFields.Fatal("57P05", "terminating connection due to idle-session timeout"));
         world.Run();
 
-        Assert.True(late.IsReady, late.Fatal?.ToString());
+        Assert.True(late.IsLoggedIn, late.FatalError?.ToString());
         world.AssertClean();
     }
 
@@ -121,7 +121,9 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task An_administrator_known_only_to_the_database_gets_in_while_it_is_paused()
     {
-        await using var world = World.Start($"{Query}auth_type = md5\nauth_dbname = app\nadmin_users = erin");
+        await using var world = World.Start(
+            $"{AuthQuerySettings}auth_type = md5\nauth_dbname = app\nadmin_users = erin"
+        );
         world.Database.Secrets["erin"] = World.Password;
         world.Login("erin", "pgbouncer").Terminate();
         world.Run();
@@ -129,10 +131,10 @@ public sealed class AuthQueryTests
         world.Run();
 
         world.Login("erin", "pgbouncer");
-        var wrong = world.Connect();
-        wrong.LogIn("erin", "pgbouncer", "a guess");
+        var wrongPasswordClient = world.Connect();
+        wrongPasswordClient.LogIn("erin", "pgbouncer", "a guess");
         world.Run();
-        Assert.Equal("28P01", wrong.Fatal?.SqlState);
+        Assert.Equal("28P01", wrongPasswordClient.FatalError?.SqlState);
         world.Pools.ResumeAll();
         world.AssertClean();
     }
@@ -140,10 +142,10 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task A_user_without_a_secret_only_logs_in_with_trust()
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = null!;
 
-        Assert.Equal("28P01", world.BeginLogin("erin").Fatal?.SqlState);
+        Assert.Equal("28P01", world.BeginLogin("erin").FatalError?.SqlState);
         world.Pooler.Set("auth_type", "trust");
         Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
         world.AssertClean();
@@ -160,7 +162,7 @@ public sealed class AuthQueryTests
         await using var world = World.Start($"auth_user = keeper\nauth_type = md5\nauth_query = {query}");
         world.Database.Secrets["erin"] = World.Password;
 
-        Assert.Equal("bouncer config error", world.BeginLogin("erin").Fatal?.Message);
+        Assert.Equal("bouncer config error", world.BeginLogin("erin").FatalError?.Message);
         Assert.True(world.Log.Count(reason) > 0);
         world.AssertClean();
     }
@@ -172,7 +174,7 @@ public sealed class AuthQueryTests
             new WorldOptions
             {
                 Databases = "app = host=10.0.0.1 auth_dbname=keys\nother = host=10.0.0.1\nkeys = host=10.0.0.1",
-                Settings = $"{Query}auth_type = md5",
+                Settings = $"{AuthQuerySettings}auth_type = md5",
             }
         );
         world.Database.Secrets["erin"] = World.Password;
@@ -194,11 +196,11 @@ public sealed class AuthQueryTests
             new WorldOptions
             {
                 Databases = $"app = host=10.0.0.1 auth_dbname={name}",
-                Settings = $"{Query}auth_type = md5",
+                Settings = $"{AuthQuerySettings}auth_type = md5",
             }
         );
 
-        Assert.Equal("bouncer config error", world.BeginLogin("erin").Fatal?.Message);
+        Assert.Equal("bouncer config error", world.BeginLogin("erin").FatalError?.Message);
         Assert.Equal(1, world.Log.Count(reason));
         world.AssertClean();
     }
@@ -206,17 +208,17 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task Auth_query_does_not_run_in_a_disabled_database()
     {
-        await using var world = World.Start($"{Query}auth_type = md5\nauth_dbname = other");
-        world.Pooler.Host.Registry.Find("other")!.IsDisabled = true;
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5\nauth_dbname = other");
+        world.Pooler.Host.Registry.FindOrCreate("other")!.IsDisabled = true;
 
-        Assert.Equal("authentication database \"other\" is disabled", world.BeginLogin("erin").Fatal?.Message);
+        Assert.Equal("authentication database \"other\" is disabled", world.BeginLogin("erin").FatalError?.Message);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_client_that_disconnects_during_auth_query_leaves_nothing_behind()
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = World.Password;
         world.Database.Stall(true);
         var client = world.Connect();
@@ -233,10 +235,10 @@ public sealed class AuthQueryTests
     [Fact]
     public async Task A_database_s_rejection_is_logged_and_hidden_from_unauthenticated_clients()
     {
-        await using var world = World.Start($"{Query}auth_type = md5");
-        world.Database.Rejection = ErrorFields.Fatal("28000", "role \"keeper\" is not permitted to log in");
+        await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
+        world.Database.LoginError = ErrorFields.Fatal("28000", "role \"keeper\" is not permitted to log in");
 
-        Assert.Equal("authentication is temporarily unavailable", world.BeginLogin("erin").Fatal?.Message);
+        Assert.Equal("authentication is temporarily unavailable", world.BeginLogin("erin").FatalError?.Message);
         Assert.True(world.Log.Count("cannot run auth_query: role \"keeper\" is not permitted to log in") > 0);
         world.AssertClean();
     }

@@ -6,14 +6,14 @@ namespace Dcp.Tests.Simulation;
 /// <summary>A pool with an automatic size (pool_size = auto).</summary>
 public sealed class AutoSizedPoolTests
 {
-    private const string Auto = "default_pool_size = auto\nauto_pool_size_max = 60";
+    private const string AutoSizeSettings = "default_pool_size = auto\nauto_pool_size_max = 60";
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
     public async Task The_pool_grows_while_that_helps_and_never_exceeds_its_size(int reactors)
     {
-        await using var world = World.Start(new WorldOptions { Reactors = reactors, Settings = Auto });
+        await using var world = World.Start(new WorldOptions { Reactors = reactors, Settings = AutoSizeSettings });
         SimClient[] clients = [.. Enumerable.Range(0, 50).Select(_ => world.Login())];
         foreach (var client in clients)
             client.SendQuery("sleep 100");
@@ -35,11 +35,11 @@ public sealed class AutoSizedPoolTests
         world.AssertClean();
     }
 
-    /// <summary>The more the database is asked at a time, the less it does.</summary>
+    /// <summary>The simulated database's throughput falls as concurrency rises.</summary>
     [Fact]
     public async Task A_smaller_size_keeps_servers_idle_and_does_not_close_them()
     {
-        await using var world = World.Start(Auto);
+        await using var world = World.Start(AutoSizeSettings);
         SimClient[] clients = [.. Enumerable.Range(0, 40).Select(_ => world.Login())];
         var logins = 0;
         foreach (var client in clients)
@@ -48,7 +48,10 @@ public sealed class AutoSizedPoolTests
         {
             world.AdvanceSeconds(0.02);
             ResendQueries(clients, () =>
-                string.Create(CultureInfo.InvariantCulture, $"sleep {2 * world.Pool().InUse * world.Pool().InUse}")
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"sleep {2 * world.PoolStats().InUse * world.PoolStats().InUse}"
+                )
             );
             if (i == 3000)
                 logins = world.Database.LoginCount;
@@ -72,7 +75,7 @@ public sealed class AutoSizedPoolTests
         world.Run();
         second.SendQuery("echo after");
         world.Run();
-        Assert.Equal((1, 1), (world.Pool().Active, world.Pool().Waiting));
+        Assert.Equal((1, 1), (world.PoolStats().Active, world.PoolStats().Waiting));
 
         first.Abort();
         world.AdvanceSeconds(1);
@@ -82,9 +85,9 @@ public sealed class AutoSizedPoolTests
     }
 
     [Fact]
-    public async Task A_reload_keeps_what_was_found_and_takes_over_other_bounds()
+    public async Task A_reload_keeps_the_learned_size_and_applies_new_bounds()
     {
-        await using var world = World.Start(Auto);
+        await using var world = World.Start(AutoSizeSettings);
         SimClient[] clients = [.. Enumerable.Range(0, 50).Select(_ => world.Login())];
         foreach (var client in clients)
             client.SendQuery("sleep 100");
@@ -95,10 +98,10 @@ public sealed class AutoSizedPoolTests
         }
 
         var pool = world.Pools.All[0];
-        var found = pool.AutoSizer!.Controller.Center;
-        Assert.True(found > 20);
-        world.Reload(new WorldOptions { Settings = Auto + "\nserver_idle_timeout = 77" });
-        Assert.Equal(found, pool.AutoSizer!.Controller.Center);
+        var learnedSize = pool.AutoSizer!.Controller.Center;
+        Assert.True(learnedSize > 20);
+        world.Reload(new WorldOptions { Settings = AutoSizeSettings + "\nserver_idle_timeout = 77" });
+        Assert.Equal(learnedSize, pool.AutoSizer!.Controller.Center);
 
         world.Reload(new WorldOptions { Settings = "default_pool_size = auto\nauto_pool_size_max = 10" });
         world.AdvanceSeconds(1);

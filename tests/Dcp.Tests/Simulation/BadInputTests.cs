@@ -57,7 +57,7 @@ public sealed class BadInputTests
         var peer = world.ConnectRaw();
         peer.Write(MessageBytes.Startup("alice", "app", version));
 
-        Assert.Equal(sqlState, GetError(peer));
+        Assert.Equal(sqlState, ReadFatalSqlState(peer));
         world.AssertClean();
     }
 
@@ -98,7 +98,7 @@ public sealed class BadInputTests
         Assert.Equal("N"u8, peer.ReadAll());
         peer.Write(MessageBytes.From(FrontendMessages.WriteSslRequest));
 
-        Assert.Equal("08P01", GetError(peer));
+        Assert.Equal("08P01", ReadFatalSqlState(peer));
         world.AssertClean();
     }
 
@@ -110,7 +110,7 @@ public sealed class BadInputTests
         var peer = world.ConnectRaw();
         peer.Write([.. MessageBytes.From(FrontendMessages.WriteSslRequest), .. MessageBytes.Startup("alice", "app")]);
 
-        Assert.Equal("08P01", GetError(peer));
+        Assert.Equal("08P01", ReadFatalSqlState(peer));
         world.AssertClean();
     }
 
@@ -137,7 +137,7 @@ public sealed class BadInputTests
         var peer = world.ConnectRaw();
         peer.Write([0, 0, 0, 9, 0, 3, 0, 0, 0]);
 
-        Assert.Equal("28000", GetError(peer));
+        Assert.Equal("28000", ReadFatalSqlState(peer));
         world.AssertClean();
     }
 
@@ -154,7 +154,7 @@ public sealed class BadInputTests
         Assert.Equal((byte)'R', peer.ReadAll()[0]);
         peer.Write(MessageBytes.Startup("alice", "app"));
 
-        Assert.Equal("08P01", GetError(peer));
+        Assert.Equal("08P01", ReadFatalSqlState(peer));
         world.AssertClean();
     }
 
@@ -165,14 +165,14 @@ public sealed class BadInputTests
     {
         await using var world = World.Start();
 
-        Assert.Equal(sqlState, world.BeginLogin("alice", "app", (name, value)).Fatal?.SqlState);
+        Assert.Equal(sqlState, world.BeginLogin("alice", "app", (name, value)).FatalError?.SqlState);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(0x7FFF_FFFF)]
     [InlineData(0x3FFF_FFFF)]
-    public async Task A_message_of_two_gigabytes_costs_no_memory_before_it_comes(int length)
+    public async Task A_huge_declared_length_reserves_no_memory(int length)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
@@ -185,7 +185,7 @@ public sealed class BadInputTests
             .. new byte[1000],
         ]);
         world.Run();
-        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount), 0, 4);
+        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount), 0, 4);
         one.Abort();
         world.Run();
 
@@ -213,7 +213,7 @@ public sealed class BadInputTests
         ]);
         world.Run();
 
-        Assert.Null(client.Fatal);
+        Assert.Null(client.FatalError);
         Assert.True(client.IsClosed);
         world.AssertClean();
     }
@@ -227,7 +227,7 @@ public sealed class BadInputTests
         one.SendBytes([(byte)'!', 0, 0, 0, 4]);
         world.Run();
 
-        Assert.Equal("08P01", one.Fatal?.SqlState);
+        Assert.Equal("08P01", one.FatalError?.SqlState);
         Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
@@ -255,10 +255,10 @@ public sealed class BadInputTests
         Gen.Select(Gen.Bool, Gen.Byte.Array[0, 200])
             .Seeded()
             .Sample(
-                (startsWell, bytes) =>
+                (hasValidStartup, bytes) =>
                 {
                     var peer = world.ConnectRaw();
-                    peer.Write(startsWell ? [.. MessageBytes.Startup("alice", "app"), .. bytes] : bytes);
+                    peer.Write(hasValidStartup ? [.. MessageBytes.Startup("alice", "app"), .. bytes] : bytes);
                     world.Run();
                     peer.Abort();
                     world.Run();
@@ -270,14 +270,14 @@ public sealed class BadInputTests
         world.AssertClean();
     }
 
-    private static string GetError(MemoryPeer peer)
+    private static string ReadFatalSqlState(MemoryPeer peer)
     {
         var bytes = peer.ReadAll();
         if (bytes is [(byte)'N', ..])
             bytes = bytes[1..];
         Assert.Equal((byte)'E', bytes[0]);
         Assert.True(ErrorFields.TryParse(bytes.AsSpan(5), out var error));
-        Assert.True(peer.Ended);
+        Assert.True(peer.InputEnded);
         Assert.Equal("FATAL", error!.Severity);
         return error.SqlState;
     }

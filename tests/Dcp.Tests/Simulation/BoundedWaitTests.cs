@@ -76,7 +76,7 @@ public sealed class BoundedWaitTests
         pinned.SendQuery("echo late");
         world.AdvanceSeconds(6);
 
-        Assert.Equal("query_wait_timeout", pinned.Fatal?.Message);
+        Assert.Equal("query_wait_timeout", pinned.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -96,7 +96,7 @@ public sealed class BoundedWaitTests
             world.Database.Stop(ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection"));
         admin.Execute("RESUME");
 
-        Assert.Equal(SqlState.AdminShutdown, pinned.Fatal?.SqlState);
+        Assert.Equal(SqlState.AdminShutdown, pinned.FatalError?.SqlState);
         Assert.Empty(world.Database.GetExecuted("echo stale"));
         world.AssertClean();
     }
@@ -150,7 +150,7 @@ public sealed class BoundedWaitTests
 
         Assert.Equal("WAIT_CLOSE", Run(world, admin, "WAIT_CLOSE", seconds: 3).Tag);
 
-        Assert.Contains("locks and temporary tables are gone", pinned.Fatal?.Detail);
+        Assert.Contains("locks and temporary tables are gone", pinned.FatalError?.Detail);
         world.AssertClean();
     }
 
@@ -185,7 +185,7 @@ public sealed class BoundedWaitTests
         world.AdvanceSeconds(1.5);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
-        Assert.Equal("server shutting down", pinned.Fatal?.Message);
+        Assert.Equal("server shutting down", pinned.FatalError?.Message);
     }
 
     [Theory]
@@ -203,7 +203,7 @@ public sealed class BoundedWaitTests
         world.AdvanceSeconds(3);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
-        Assert.Equal("server shutting down", client.Fatal?.Message);
+        Assert.Equal("server shutting down", client.FatalError?.Message);
         Assert.Equal(waitsForClients ? 0 : 1, world.Log.Count("the shutdown is waiting for 1 server connection"));
     }
 

@@ -26,7 +26,7 @@ public sealed class CancelTests
         world.AssertClean();
     }
 
-    /// <summary>They come over two connections, and the second may be read first.</summary>
+    /// <summary>The query and its cancel request use different connections, so the cancel may be read first.</summary>
     [Fact]
     [WholeRequests("The whole query must arrive before the cancel request is handled.")]
     public async Task A_cancel_request_that_overtakes_its_query_ends_it()
@@ -37,36 +37,36 @@ public sealed class CancelTests
         var session = host.CancelKeys.Find(client.ProcessId)!;
         var turns = 0;
         client.SendQuery("echo x");
-        session.Reactor.Post(Count);
+        session.Reactor.Post(CountLoopTurns);
         world.Run();
         client.ReadResponse();
 
         client.SendQuery("sleep 60000");
-        session.Reactor.Post(Cancel);
+        session.Reactor.Post(CancelInLastTurn);
         world.Run();
         Assert.Equal("57014", client.ReadResponse().SqlState);
         world.AssertClean();
 
-        // Turns of the loop until the session has read a query.
-        void Count()
+        // Counts the reactor's loop iterations until the session has read a query.
+        void CountLoopTurns()
         {
             if (session.State != ClientState.Idle)
                 return;
             turns++;
-            session.Reactor.Post(Count);
+            session.Reactor.Post(CountLoopTurns);
         }
 
-        // In the last of them the query is there, and not read.
-        void Cancel()
+        // Cancels in the last iteration, when the query has arrived but is still unread.
+        void CancelInLastTurn()
         {
             if (--turns > 1)
-                session.Reactor.Post(Cancel);
+                session.Reactor.Post(CancelInLastTurn);
             else
                 _ = CancelRequest.CancelAsync(host, session);
         }
     }
 
-    /// <summary>As another dcp sends it, to see whether its connection still works.</summary>
+    /// <summary>Another dcp sends such a leading Sync to check that its connection is alive.</summary>
     [Fact]
     public async Task A_query_behind_a_Sync_can_be_cancelled_while_it_waits_for_a_server()
     {
@@ -124,7 +124,7 @@ public sealed class CancelTests
 
         Assert.True(canceller.IsClosed);
         Assert.Equal(0, client.ResponseCount);
-        Assert.Equal(0, world.Database.Cancels);
+        Assert.Equal(0, world.Database.CancelCount);
         world.AssertClean();
     }
 
@@ -138,7 +138,7 @@ public sealed class CancelTests
         world.Run();
 
         Assert.True(canceller.IsClosed);
-        Assert.Equal(0, world.Database.Cancels);
+        Assert.Equal(0, world.Database.CancelCount);
         Assert.Equal("COMMIT", client.Execute("commit").Tag);
         world.AssertClean();
     }
@@ -180,7 +180,7 @@ public sealed class CancelTests
         // The first query has its response, but no other client may use the server until the database has closed the
         // cancel connection.
         Assert.Equal("slept", one.ReadResponse().Row);
-        Assert.Equal(1, world.Pool().BeingCanceled);
+        Assert.Equal(1, world.PoolStats().BeingCanceled);
         Assert.Single(world.Database.GetExecuted("sleep"));
         world.AdvanceSeconds(10);
 
@@ -238,7 +238,7 @@ public sealed class CancelTests
 
         Assert.True(canceller.IsClosed);
         Assert.Equal("slept", client.ReadResponse().Row);
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
         world.AssertClean();
     }
 
@@ -254,7 +254,7 @@ public sealed class CancelTests
             world.Cancel(client);
         world.Run();
 
-        Assert.InRange(world.Database.Cancels, 1, 2);
+        Assert.InRange(world.Database.CancelCount, 1, 2);
         world.AdvanceSeconds(3);
         Assert.Equal("57014", client.ReadResponse().SqlState);
         Assert.Equal(1, world.Pooler.Host.ClientCount);
@@ -281,7 +281,7 @@ public sealed class CancelTests
 
         Assert.True(canceller.IsClosed);
         Assert.Equal("57014", waiting.ReadResponse().SqlState);
-        Assert.Equal(0, world.Database.Cancels);
+        Assert.Equal(0, world.Database.CancelCount);
         world.AdvanceSeconds(2);
         Assert.Equal("slept", busy.ReadResponse().Row);
         Assert.Equal("next", next.ReadResponse().Row);
@@ -291,7 +291,7 @@ public sealed class CancelTests
     }
 
     [Fact]
-    public async Task A_client_that_waits_with_a_pipeline_loses_what_belongs_to_its_sync()
+    public async Task Cancelling_a_waiting_pipeline_discards_messages_up_to_its_Sync()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (busy, waiting) = (world.Login(), world.Login());
@@ -329,7 +329,7 @@ public sealed class CancelTests
     [Theory]
     [InlineData(3)]
     [InlineData(9)]
-    public async Task The_remainder_of_a_long_query_cancelled_in_the_queue_is_dropped(int first)
+    public async Task The_remainder_of_a_long_query_cancelled_in_the_queue_is_dropped(int firstChunkLength)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (busy, waiting) = (world.Login(), world.Login());
@@ -338,9 +338,9 @@ public sealed class CancelTests
         System.Buffers.ArrayBufferWriter<byte> query = new();
         FrontendMessages.WriteQuery(query, "echo " + new string('x', 100_000));
         FrontendMessages.WriteQuery(query, "echo last");
-        waiting.SendBytes(query.WrittenSpan[..first]);
+        waiting.SendBytes(query.WrittenSpan[..firstChunkLength]);
         world.Run();
-        waiting.SendBytes(query.WrittenSpan[first..60_000]);
+        waiting.SendBytes(query.WrittenSpan[firstChunkLength..60_000]);
         world.Run();
         world.Cancel(waiting);
         world.Run();
@@ -366,12 +366,12 @@ public sealed class CancelTests
         world.AdvanceSeconds(2);
 
         Assert.Equal("slept", two.ReadResponse().Row);
-        Assert.Equal(0, world.Database.Cancels);
+        Assert.Equal(0, world.Database.CancelCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Half_a_cancel_request_and_a_strange_key_are_harmless()
+    public async Task A_truncated_cancel_request_and_an_overlong_key_are_harmless()
     {
         await using var world = World.Start();
         var client = world.Login();

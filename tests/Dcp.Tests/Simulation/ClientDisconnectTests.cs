@@ -19,7 +19,7 @@ public sealed class ClientDisconnectTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task An_idle_client_costs_no_server(DisconnectKind kind)
+    public async Task An_idle_client_s_disconnect_closes_no_server(DisconnectKind kind)
     {
         await using var world = World.Start();
         var (one, other) = (world.Login(), world.Login());
@@ -47,8 +47,8 @@ public sealed class ClientDisconnectTests
         client.Abort();
         world.AdvanceSeconds(0.9);
 
-        Assert.Equal(cancels, world.Database.Cancels);
-        Assert.Equal((cancels, 1 - cancels), (world.Pool().Idle, world.Pool().Active));
+        Assert.Equal(cancels, world.Database.CancelCount);
+        Assert.Equal((cancels, 1 - cancels), (world.PoolStats().Idle, world.PoolStats().Active));
         world.AssertClean();
     }
 
@@ -73,7 +73,7 @@ public sealed class ClientDisconnectTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_client_in_a_short_query_leaves_its_server_when_the_query_has_ended(DisconnectKind kind)
+    public async Task After_a_disconnect_during_a_short_query_the_server_is_reused(DisconnectKind kind)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
@@ -96,11 +96,11 @@ public sealed class ClientDisconnectTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(9)]
-    public async Task A_client_in_mid_message_reaches_no_other_client(int sent)
+    public async Task A_disconnect_in_mid_message_affects_no_other_client(int sentBytes)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        one.SendBytes(MessageBytes.From(output => FrontendMessages.WriteQuery(output, "echo never"))[..sent]);
+        one.SendBytes(MessageBytes.From(output => FrontendMessages.WriteQuery(output, "echo never"))[..sentBytes]);
         world.Run();
         one.Abort();
         world.Run();
@@ -111,7 +111,7 @@ public sealed class ClientDisconnectTests
     }
 
     [Fact]
-    public async Task Half_a_header_takes_no_server()
+    public async Task A_partial_message_header_acquires_no_server()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
@@ -138,7 +138,7 @@ public sealed class ClientDisconnectTests
         world.Run();
         three.SendQuery("echo three");
         world.Run();
-        // Terminate comes behind a query that waits: it is not read before that.
+        // A Terminate behind a waiting query would not be read before that query runs, so close instead.
         Disconnect(world, two, kind == DisconnectKind.Terminate ? DisconnectKind.Close : kind);
         world.AdvanceSeconds(1);
 
@@ -159,7 +159,7 @@ public sealed class ClientDisconnectTests
         world.Run();
         one.Abort();
         world.AdvanceSeconds(2);
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
 
         Assert.Equal("other", other.Execute("echo other").Row);
         Assert.Equal(2, world.Database.LoginCount);
@@ -212,7 +212,7 @@ public sealed class ClientDisconnectTests
         }
 
         Assert.Equal(0, world.Pooler.Host.ClientCount);
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
         world.AssertClean();
     }
 
@@ -220,11 +220,11 @@ public sealed class ClientDisconnectTests
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(20)]
-    public async Task A_client_in_login_leaves_nothing_behind(int sent)
+    public async Task A_disconnect_during_login_leaves_nothing_behind(int sentBytes)
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        peer.Write(MessageBytes.Startup("alice", "app")[..sent]);
+        peer.Write(MessageBytes.Startup("alice", "app")[..sentBytes]);
         world.Run();
         Assert.Equal(1, world.Pooler.Host.ClientCount);
         peer.Abort();

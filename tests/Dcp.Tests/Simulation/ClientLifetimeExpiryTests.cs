@@ -17,15 +17,18 @@ public sealed class ClientLifetimeExpiryTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(22);
 
-        Assert.Equal(("57P01", "client_lifetime: connect again"), (client.Fatal?.SqlState, client.Fatal?.Message));
-        Assert.Single(world.Pool().Servers);
+        Assert.Equal(
+            ("57P01", "client_lifetime: connect again"),
+            (client.FatalError?.SqlState, client.FatalError?.Message)
+        );
+        Assert.Single(world.PoolStats().Servers);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("transaction")]
     [InlineData("session")]
-    public async Task No_transaction_is_cut_by_its_client_s_age(string mode)
+    public async Task Client_lifetime_never_interrupts_a_transaction(string mode)
     {
         await using var world = World.Start($"client_lifetime = 10\npool_mode = {mode}");
         var client = world.Login();
@@ -39,7 +42,7 @@ public sealed class ClientLifetimeExpiryTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.Equal("57P01", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -58,7 +61,7 @@ public sealed class ClientLifetimeExpiryTests
             seconds += 0.5;
         }
 
-        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.Equal("57P01", client.FatalError?.SqlState);
         Assert.InRange(seconds, 68, 72);
         world.AssertClean();
     }
@@ -70,16 +73,16 @@ public sealed class ClientLifetimeExpiryTests
         SimClient[] clients = [.. Enumerable.Range(0, 40).Select(_ => world.Login())];
         world.AdvanceSeconds(799);
         Assert.DoesNotContain(clients, client => client.IsClosed);
-        List<int> closed = [];
+        List<int> closedPerInterval = [];
         for (var tenth = 0; tenth < 10; tenth++)
         {
             var before = clients.Count(client => client.IsClosed);
             world.AdvanceSeconds(20.2);
-            closed.Add(clients.Count(client => client.IsClosed) - before);
+            closedPerInterval.Add(clients.Count(client => client.IsClosed) - before);
         }
 
-        Assert.All(closed, count => Assert.InRange(count, 2, 6));
-        Assert.Equal(clients.Length, closed.Sum());
+        Assert.All(closedPerInterval, count => Assert.InRange(count, 2, 6));
+        Assert.Equal(clients.Length, closedPerInterval.Sum());
         world.AssertClean();
     }
 
@@ -101,7 +104,7 @@ public sealed class ClientLifetimeExpiryTests
     {
         await using var world = World.Start("client_lifetime = 10");
         var client = world.Login();
-        var database = world.Pooler.Host.Registry.Find("app")!;
+        var database = world.Pooler.Host.Registry.FindOrCreate("app")!;
         database.IsPaused = true;
         world.AdvanceSeconds(100);
         Assert.False(client.IsClosed);
@@ -119,15 +122,17 @@ public sealed class ClientLifetimeExpiryTests
         var client = world.Login();
         world.AdvanceSeconds(100);
         Assert.Null(
-            world.Reload(new WorldOptions { Settings = "client_lifetime = 50", Users = "bob = client_lifetime=0" })
+            world.Reload(
+                new WorldOptions { Settings = "client_lifetime = 50", UserEntries = "bob = client_lifetime=0" }
+            )
         );
         world.AdvanceSeconds(1);
 
-        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.Equal("57P01", client.FatalError?.SqlState);
         Assert.Equal(
             TimeSpan.Zero,
             world
-                .Pooler.Host.Registry.Config.GetSettings(world.Pooler.Host.Registry.Find("app")!.Config, "bob")
+                .Pooler.Host.Registry.Config.GetSettings(world.Pooler.Host.Registry.FindOrCreate("app")!.Config, "bob")
                 .ClientLifetime
         );
         world.AssertClean();

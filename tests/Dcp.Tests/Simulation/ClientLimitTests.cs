@@ -17,7 +17,7 @@ public sealed class ClientLimitTests
         var rejected = world.BeginLogin("carol");
         Assert.Equal(
             ("53300", "client connections exceeded (max_db_client_connections)"),
-            (rejected.Fatal?.SqlState, rejected.Fatal?.Message)
+            (rejected.FatalError?.SqlState, rejected.FatalError?.Message)
         );
         world.Login("carol", "other");
         first.Terminate();
@@ -27,24 +27,24 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Max_user_client_connections_of_a_user_wins_over_that_of_all()
+    public async Task A_user_s_max_user_client_connections_overrides_the_global_one()
     {
         await using var world = World.Start(
             new WorldOptions
             {
                 Settings = "max_user_client_connections = 1",
-                Users = "bob = max_user_client_connections=2",
+                UserEntries = "bob = max_user_client_connections=2",
             }
         );
         world.Login();
         Assert.Contains(
             "max_user_client_connections",
-            world.BeginLogin("alice", "other").Fatal!.Message,
+            world.BeginLogin("alice", "other").FatalError!.Message,
             StringComparison.Ordinal
         );
         world.Login("bob");
         world.Login("bob", "other");
-        Assert.Equal("53300", world.BeginLogin("bob").Fatal?.SqlState);
+        Assert.Equal("53300", world.BeginLogin("bob").FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -52,15 +52,15 @@ public sealed class ClientLimitTests
     public async Task Clients_with_a_failed_login_are_not_counted()
     {
         await using var world = World.Start("max_user_client_connections = 1\nauth_type = md5");
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such thing");
-        Assert.Equal("3D000", world.BeginLogin().Fatal?.SqlState);
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such thing");
+        Assert.Equal("3D000", world.BeginLogin().FatalError?.SqlState);
 
         Assert.Equal(0, world.Pooler.Host.Registry.CountClients("alice"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_list_of_ignored_startup_parameters_makes_all_others_but_the_usual_ones_an_error()
+    public async Task With_ignore_startup_parameters_set_unlisted_untracked_parameters_are_rejected()
     {
         await using var world = World.Start(
             "ignore_startup_parameters = extra_float_digits\ntrack_extra_parameters = search_path"
@@ -69,11 +69,11 @@ public sealed class ClientLimitTests
 
         Assert.Equal(
             "unsupported startup parameter: work_mem",
-            world.BeginLogin("alice", "app", ("work_mem", "1MB")).Fatal?.Message
+            world.BeginLogin("alice", "app", ("work_mem", "1MB")).FatalError?.Message
         );
         Assert.Equal(
             "unsupported startup parameter in options: work_mem",
-            world.BeginLogin("alice", "app", ("options", "-c work_mem=1MB")).Fatal?.Message
+            world.BeginLogin("alice", "app", ("options", "-c work_mem=1MB")).FatalError?.Message
         );
         world.AssertClean();
     }
@@ -119,7 +119,7 @@ public sealed class ClientLimitTests
         Assert.Equal("busy", client.Execute("echo busy").Row);
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal(("25P04", "transaction timeout"), (client.Fatal?.SqlState, client.Fatal?.Message));
+        Assert.Equal(("25P04", "transaction timeout"), (client.FatalError?.SqlState, client.FatalError?.Message));
         world.AssertClean();
     }
 
@@ -131,7 +131,7 @@ public sealed class ClientLimitTests
     public async Task Transaction_timeout_ends_a_transaction_that_is_one_message(string mode, string sql)
     {
         await using var world = World.Start(
-            new WorldOptions { Settings = $"pool_mode = {mode}", Users = "bob = transaction_timeout=5" }
+            new WorldOptions { Settings = $"pool_mode = {mode}", UserEntries = "bob = transaction_timeout=5" }
         );
         SimClient[] clients = [world.Login("bob"), world.Login("bob")];
         foreach (var client in clients)
@@ -143,7 +143,7 @@ public sealed class ClientLimitTests
         Assert.All(clients, client => Assert.False(client.IsClosed));
         world.AdvanceSeconds(1);
 
-        Assert.All(clients, client => Assert.Equal("25P04", client.Fatal?.SqlState));
+        Assert.All(clients, client => Assert.Equal("25P04", client.FatalError?.SqlState));
         Assert.Empty(world.Database.Backends);
         world.AssertClean();
     }
@@ -153,7 +153,7 @@ public sealed class ClientLimitTests
     {
         await using var world = World.Start("transaction_timeout = 5\ndefault_pool_size = 1");
         var (nonReader, other) = (world.Login(), world.Login());
-        nonReader.Pause();
+        nonReader.PauseReading();
         nonReader.SendQuery("rows 1 8000000");
         world.AdvanceSeconds(1);
         other.SendQuery("echo mine");
@@ -174,10 +174,10 @@ public sealed class ClientLimitTests
         world.Pools.All.Single().CloseAll("database configuration changed");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("database configuration changed", idle.Fatal?.Message);
+        Assert.Equal("database configuration changed", idle.FatalError?.Message);
         Assert.Equal("COMMIT", busy.Execute("commit").Tag);
         world.AdvanceSeconds(1);
-        Assert.Equal("57P01", busy.Fatal?.SqlState);
+        Assert.Equal("57P01", busy.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -193,7 +193,7 @@ public sealed class ClientLimitTests
         Assert.Equal("young", client.Execute("echo young").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AdvanceSeconds(11);
-        Assert.Equal(1, world.Pool().Used);
+        Assert.Equal(1, world.PoolStats().Used);
 
         Assert.Equal("anew", client.Execute("echo anew").Row);
         Assert.Equal(2, world.Database.LoginCount);
@@ -234,11 +234,11 @@ public sealed class ClientLimitTests
         Assert.Equal(1, world.Database.PeakSessions);
         var second = world.BeginLogin("alice", "app", ("replication", "database"));
         world.AdvanceSeconds(1);
-        Assert.False(second.IsReady);
+        Assert.False(second.IsLoggedIn);
 
         first.Terminate();
         world.Run();
-        Assert.True(second.IsReady);
+        Assert.True(second.IsLoggedIn);
         second.Terminate();
         world.Run();
         Assert.Equal("well", regularClient.Execute("echo well").Row);
@@ -250,12 +250,12 @@ public sealed class ClientLimitTests
     public async Task The_login_of_a_replication_client_that_the_database_rejects_is_a_failed_login()
     {
         await using var world = World.Start();
-        world.Database.Rejection = ErrorFields.Fatal(
+        world.Database.LoginError = ErrorFields.Fatal(
             "42501",
             "must be superuser or replication role to start walsender"
         );
 
-        var rejection = world.BeginLogin("alice", "app", ("replication", "yes")).Fatal;
+        var rejection = world.BeginLogin("alice", "app", ("replication", "yes")).FatalError;
         Assert.Equal(
             ("login failed", "must be superuser or replication role to start walsender"),
             (rejection?.Message, rejection?.Detail)

@@ -29,7 +29,7 @@ public sealed class ClientLoginTests
         client.LogIn("alice", "app", password);
         world.Run();
 
-        Assert.Equal("28P01", client.Fatal?.SqlState);
+        Assert.Equal("28P01", client.FatalError?.SqlState);
         Assert.True(client.IsClosed);
         Assert.Equal(0, world.Database.LoginCount);
         world.AssertClean();
@@ -46,7 +46,7 @@ public sealed class ClientLoginTests
         client.Send(output => FrontendMessages.WritePassword(output, ""));
         world.Run();
 
-        Assert.Equal("28P01", client.Fatal?.SqlState);
+        Assert.Equal("28P01", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -60,7 +60,7 @@ public sealed class ClientLoginTests
         await using var world = World.Start($"auth_type = {method}");
         var client = world.BeginLogin("nobody");
 
-        Assert.Equal(sqlState, client.Fatal?.SqlState);
+        Assert.Equal(sqlState, client.FatalError?.SqlState);
         Assert.Equal(0, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -69,12 +69,12 @@ public sealed class ClientLoginTests
     public async Task An_unknown_database_is_3D000_after_authentication_and_28P01_otherwise()
     {
         await using var world = World.Start("auth_type = md5");
-        Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").Fatal?.SqlState);
+        Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").FatalError?.SqlState);
         var unknownClient = world.Connect();
         unknownClient.LogIn("alice", "nowhere", "wrong");
         world.Run();
 
-        Assert.Equal("28P01", unknownClient.Fatal?.SqlState);
+        Assert.Equal("28P01", unknownClient.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -102,7 +102,7 @@ public sealed class ClientLoginTests
         world.Login("another").Execute("echo two");
 
         Assert.Equal("bob", Assert.Single(world.Database.Backends).UserName);
-        Assert.Equal("28000", world.BeginLogin("stranger", "other").Fatal?.SqlState);
+        Assert.Equal("28000", world.BeginLogin("stranger", "other").FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -112,15 +112,15 @@ public sealed class ClientLoginTests
         await using var world = World.Start();
         var client = world.Login();
         client.Execute("echo warm");
-        world.Pooler.Host.Registry.Find("app")!.IsDisabled = true;
+        world.Pooler.Host.Registry.FindOrCreate("app")!.IsDisabled = true;
 
-        Assert.Equal("55000", world.BeginLogin().Fatal?.SqlState);
+        Assert.Equal("55000", world.BeginLogin().FatalError?.SqlState);
         Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Anything_but_a_password_is_rejected_in_its_place()
+    public async Task A_query_sent_instead_of_a_password_is_rejected()
     {
         await using var world = World.Start("auth_type = md5");
         var client = world.Connect();
@@ -128,7 +128,7 @@ public sealed class ClientLoginTests
         client.SendQuery("echo no");
         world.Run();
 
-        Assert.Equal("08P01", client.Fatal?.SqlState);
+        Assert.Equal("08P01", client.FatalError?.SqlState);
         Assert.Equal(0, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -142,12 +142,12 @@ public sealed class ClientLoginTests
         client.SendBytes([(byte)'p', 0x7f, 0xff, 0xff, 0xff, 1, 2, 3]);
         world.Run();
 
-        Assert.Equal("08P01", client.Fatal?.SqlState);
+        Assert.Equal("08P01", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Passwords_of_scram_are_derived_once()
+    public async Task SCRAM_keys_are_derived_once_per_password()
     {
         await using var world = World.Start("auth_type = scram-sha-256\nmax_client_conn = 1000");
         for (var i = 0; i < 20; i++)

@@ -4,12 +4,12 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Session state of clients on CockroachDB, whose catalog shows less than PostgreSQL's, and some settings that were not
-/// changed.
+/// Session state of clients on CockroachDB, whose catalog shows less than PostgreSQL's and lists some unchanged
+/// settings as changed.
 /// </summary>
 public sealed class CockroachSessionTests
 {
-    private const string FollowerReads = "default_transaction_use_follower_reads";
+    private const string FollowerReadsSetting = "default_transaction_use_follower_reads";
 
     [Fact]
     public async Task In_session_pooling_the_next_client_finds_nothing_of_the_last_one()
@@ -33,11 +33,11 @@ public sealed class CockroachSessionTests
         world.AssertClean();
     }
 
-    /// <summary>A string of statements is one transaction, which not all of them may be in.</summary>
+    /// <summary>A multi-statement query is one transaction, and some reset statements cannot run in one.</summary>
     [Theory]
     [InlineData("pool_mode = session")]
     [InlineData("pool_mode = session\nserver_reset_query = DISCARD ALL")]
-    public async Task A_session_is_reset_by_statements_that_are_sent_one_by_one_and_is_as_new(string settings)
+    public async Task Reset_statements_are_sent_one_by_one(string settings)
     {
         await using var world = Start(settings);
         var client = world.Login();
@@ -48,7 +48,7 @@ public sealed class CockroachSessionTests
 
         Assert.Equal(
             [
-                $"RESET {FollowerReads}",
+                $"RESET {FollowerReadsSetting}",
                 "RESET ROLE",
                 "RESET ALL",
                 "CLOSE ALL",
@@ -62,7 +62,7 @@ public sealed class CockroachSessionTests
     }
 
     [Fact]
-    public async Task A_server_with_a_temporary_table_is_closed_whatever_the_setting_says_by_then()
+    public async Task A_server_with_a_temporary_table_is_closed_even_after_they_are_disabled()
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();
@@ -96,27 +96,27 @@ public sealed class CockroachSessionTests
         world.AssertClean();
     }
 
-    /// <summary>RESET ALL fails in a transaction that reads history.</summary>
+    /// <summary>RESET ALL fails in a transaction with follower reads.</summary>
     [Fact]
-    public async Task A_session_that_reads_history_is_reset_too()
+    public async Task A_session_with_follower_reads_is_reset_too()
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();
-        one.Execute($"set {FollowerReads} to on");
+        one.Execute($"set {FollowerReadsSetting} to on");
         one.Execute("set app.tenant to 'blue'");
         Assert.Equal(SqlState.SyntaxError, one.Execute("reset all").SqlState);
         one.Terminate();
         world.Run();
 
         var two = world.Login();
-        Assert.Equal("off", two.Execute($"show {FollowerReads}").Row);
+        Assert.Equal("off", two.Execute($"show {FollowerReadsSetting}").Row);
         Assert.Equal(SqlState.UndefinedObject, two.Execute("show app.tenant").SqlState);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
 
     [Theory]
-    [InlineData(FollowerReads)]
+    [InlineData(FollowerReadsSetting)]
     [InlineData("default_transaction_read_only")]
     public async Task A_read_only_client_does_not_disconnect_others_that_share_its_server(string setting)
     {
@@ -151,7 +151,7 @@ public sealed class CockroachSessionTests
         world.AssertClean();
     }
 
-    /// <summary>CockroachDB writes time limits of zero in two ways, so they look as if they had been changed.</summary>
+    /// <summary>CockroachDB formats timeouts of zero in two ways, so they look as if they had been changed.</summary>
     [Theory]
     [InlineData("application_name", "one")]
     [InlineData("client_encoding", "UTF8")]
@@ -173,7 +173,7 @@ public sealed class CockroachSessionTests
     }
 
     [Fact]
-    public async Task A_replaced_function_is_noticed_by_the_next_reading()
+    public async Task A_replaced_function_is_noticed_at_the_next_catalog_refresh()
     {
         await using var world = Start("default_pool_size = 1");
         world.Database.Schema.Functions = [new("x", "begin return 1; end")];
@@ -191,17 +191,17 @@ public sealed class CockroachSessionTests
     }
 
     [Fact]
-    public async Task The_catalog_is_read_in_the_present_and_its_client_still_reads_history()
+    public async Task The_catalog_is_read_without_follower_reads_and_the_client_keeps_them()
     {
         await using var world = Start("default_pool_size = 1");
         var client = world.Login();
-        client.Execute($"set {FollowerReads} to on");
+        client.Execute($"set {FollowerReadsSetting} to on");
         world.AdvanceSeconds(20);
         client.Execute("echo x");
 
-        Assert.Equal($"RESET \"{FollowerReads}\"", world.Database.GetExecuted("").Last());
+        Assert.Equal($"RESET \"{FollowerReadsSetting}\"", world.Database.GetExecuted("").Last());
         Assert.Equal(CockroachCatalogQueries.SelectAll, world.Database.Queries[^1]);
-        Assert.Equal("on", client.Execute($"show {FollowerReads}").Row);
+        Assert.Equal("on", client.Execute($"show {FollowerReadsSetting}").Row);
         world.AssertClean();
     }
 

@@ -1,8 +1,8 @@
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// A bug, or an operation that the host refuses, may only affect the connection in which it happens: no place in a pool
-/// is lost, and no other client notices.
+/// A bug, or an operation that the host refuses, may only affect the connection in which it happens: no pool slot is
+/// lost, and no other client notices.
 /// </summary>
 public sealed class ContainedErrorTests
 {
@@ -10,29 +10,31 @@ public sealed class ContainedErrorTests
     public async Task A_login_to_the_database_that_fails_by_an_exception_leaks_no_pool_slot()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var catalog = world.Pooler.Host.Registry;
-        var tls = catalog.ServerTls;
-        catalog.ServerTls = null!;
+        var registry = world.Pooler.Host.Registry;
+        var tls = registry.ServerTls;
+        registry.ServerTls = null!;
         var client = world.BeginLogin();
-        Assert.StartsWith("cannot log in to the database: ", client.Fatal?.Message, StringComparison.Ordinal);
+        Assert.StartsWith("cannot log in to the database: ", client.FatalError?.Message, StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count(nameof(NullReferenceException)));
 
-        catalog.ServerTls = tls;
+        registry.ServerTls = tls;
         world.AdvanceSeconds(20);
         Assert.Equal("fine", world.Login().Execute("echo fine").Row);
-        Assert.Equal(1, catalog.Databases.Single(database => database.Name == "app").ServerLimit.Count);
-        Assert.All(world.Pools.GetTargets(catalog.Find("app")!).Members, member => Assert.Equal(1, member.ActiveCount));
+        Assert.Equal(1, registry.Databases.Single(database => database.Name == "app").ServerLimit.Count);
+        Assert.All(world.Pools.GetTargets(registry.FindOrCreate("app")!).Members, member =>
+            Assert.Equal(1, member.ActiveCount)
+        );
     }
 
     [Fact]
-    public async Task An_exception_in_a_query_to_all_clients_reaches_the_caller()
+    public async Task An_exception_while_collecting_from_all_sessions_reaches_the_caller()
     {
         await using var world = World.Start();
         var client = world.Login();
-        var collecting = world.Pooler.Host.CollectAsync<int>(_ => throw new InvalidOperationException("a fault"));
+        var collectTask = world.Pooler.Host.CollectAsync<int>(_ => throw new InvalidOperationException("a fault"));
         world.Run();
 
-        Assert.Equal("a fault", (await Assert.ThrowsAsync<InvalidOperationException>(() => collecting)).Message);
+        Assert.Equal("a fault", (await Assert.ThrowsAsync<InvalidOperationException>(() => collectTask)).Message);
         Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
@@ -48,7 +50,7 @@ public sealed class ContainedErrorTests
         );
         world.Run();
 
-        Assert.Equal("internal error", one.Fatal?.Message);
+        Assert.Equal("internal error", one.FatalError?.Message);
         Assert.Equal("fine", two.Execute("echo fine").Row);
     }
 }

@@ -4,11 +4,11 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>PAUSE and RESUME, RELOAD, and the ways to end.</summary>
+/// <summary>PAUSE, RESUME, RELOAD and the shutdown modes.</summary>
 public sealed class ControlTests
 {
     [Fact]
-    public async Task Pause_lets_transactions_finish_closes_servers_and_holds_what_comes()
+    public async Task Pause_lets_transactions_finish_closes_servers_and_queues_new_requests()
     {
         await using var world = World.Start("default_pool_size = 3");
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
@@ -16,22 +16,22 @@ public sealed class ControlTests
         one.Execute("begin");
         PoolSet.Pause(world.Pooler.Host.Registry.Databases);
         world.Run();
-        Assert.Equal((1, 0), (world.Pool().Active, world.Pool().Idle));
+        Assert.Equal((1, 0), (world.PoolStats().Active, world.PoolStats().Idle));
         two.SendQuery("echo two");
         var late = world.BeginLogin("bob");
         world.AdvanceSeconds(10);
         Assert.Equal(0, two.ResponseCount);
-        Assert.False(late.IsReady);
+        Assert.False(late.IsLoggedIn);
         Assert.Equal("mine", one.Execute("echo mine").Row);
         one.Execute("commit");
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         Assert.Empty(world.Database.Backends);
 
         PoolSet.Resume(world.Pooler.Host.Registry.Databases);
         world.Run();
 
         Assert.Equal("two", two.ReadResponse().Row);
-        Assert.True(late.IsReady);
+        Assert.True(late.IsLoggedIn);
         Assert.Equal("three", three.Execute("echo three").Row);
         world.AssertClean();
     }
@@ -49,7 +49,7 @@ public sealed class ControlTests
         else
             PoolSet.Pause(databases);
         world.Run();
-        var concurrent = world.Login();
+        var clientDuringPause = world.Login();
         world.Database.Defaults["TimeZone"] = "Asia/Tokyo";
 
         if (pausesAll)
@@ -58,7 +58,7 @@ public sealed class ControlTests
             PoolSet.Resume(databases);
         var client = world.Login();
 
-        Assert.Equal("UTC", concurrent.Parameters["TimeZone"]);
+        Assert.Equal("UTC", clientDuringPause.Parameters["TimeZone"]);
         Assert.Equal("Asia/Tokyo", client.Parameters["TimeZone"]);
         Assert.Equal("Asia/Tokyo", client.Execute("show TimeZone").Row);
         world.AssertClean();
@@ -83,7 +83,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public async Task A_larger_pool_holds_from_the_reload_on()
+    public async Task A_larger_pool_size_takes_effect_at_the_reload()
     {
         await using var world = World.Start("default_pool_size = 1");
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
@@ -101,19 +101,19 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public async Task A_smaller_pool_loses_its_surplus_and_no_more()
+    public async Task A_smaller_pool_size_closes_only_the_surplus_servers()
     {
         await using var world = World.Start("default_pool_size = 4");
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
         foreach (var client in clients)
             client.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
-        Assert.Equal(4, world.Pool().Idle);
+        Assert.Equal(4, world.PoolStats().Idle);
 
         world.Reload(new WorldOptions { Settings = "default_pool_size = 3" });
         world.AdvanceSeconds(2);
 
-        Assert.Equal(3, world.Pool().Idle);
+        Assert.Equal(3, world.PoolStats().Idle);
         world.AssertClean();
     }
 
@@ -136,9 +136,9 @@ public sealed class ControlTests
         world.Reload(new WorldOptions { Databases = "other = host=10.0.0.1" });
         world.AdvanceSeconds(2);
 
-        Assert.All([idle, busy, waiting], client => Assert.Equal("database removed", client.Fatal?.Message));
+        Assert.All([idle, busy, waiting], client => Assert.Equal("database removed", client.FatalError?.Message));
         Assert.Equal("well", elsewhere.Execute("echo well").Row);
-        Assert.Equal("3D000", world.BeginLogin().Fatal?.SqlState);
+        Assert.Equal("3D000", world.BeginLogin().FatalError?.SqlState);
         Assert.Single(world.Database.Backends);
         world.AssertClean();
     }
@@ -210,18 +210,18 @@ public sealed class ControlTests
         world.Run();
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(1);
-        Assert.Equal("57P01", waiting.Fatal?.SqlState);
+        Assert.Equal("57P01", waiting.FatalError?.SqlState);
         Assert.False(idle.IsClosed);
         idle.SendQuery("echo late");
         world.Run();
-        Assert.Equal("57P01", idle.Fatal?.SqlState);
+        Assert.Equal("57P01", idle.FatalError?.SqlState);
         Assert.Null(world.TryConnect());
         Assert.Equal("mine", busy.Execute("echo mine").Row);
         Assert.False(world.Pooler.Ended.IsCompleted);
         Assert.Equal("COMMIT", busy.Execute("commit").Tag);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("57P01", busy.Fatal?.SqlState);
+        Assert.Equal("57P01", busy.FatalError?.SqlState);
         Assert.True(world.Pooler.Ended.IsCompleted);
     }
 
@@ -241,7 +241,7 @@ public sealed class ControlTests
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public async Task A_shutdown_that_waits_for_servers_disconnects_replication_clients(int missing)
+    public async Task A_shutdown_that_waits_for_servers_disconnects_replication_clients(int missingBytes)
     {
         await using var world = World.Start();
         var client = world.Login("alice", "app", ("replication", "yes"));
@@ -249,14 +249,14 @@ public sealed class ControlTests
         world.Run();
         world
             .Database.Backends[0]
-            .SendUnsolicited(output => output.Write([(byte)'d', 0, 0, 0, (byte)(missing + 6), 1, 2]));
+            .SendUnsolicited(output => output.Write([(byte)'d', 0, 0, 0, (byte)(missingBytes + 6), 1, 2]));
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(2);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
-        // An error within a message would be taken for the stream's data.
-        Assert.Equal(missing == 0 ? "57P01" : null, client.Fatal?.SqlState);
-        Assert.Equal(missing > 0, client.HasPartialMessage(7));
+        // No error is sent in mid-message: the client would read it as replication data.
+        Assert.Equal(missingBytes == 0 ? "57P01" : null, client.FatalError?.SqlState);
+        Assert.Equal(missingBytes > 0, client.HasPartialMessage(7));
     }
 
     [Fact]
@@ -270,8 +270,8 @@ public sealed class ControlTests
         world.AdvanceSeconds(1);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
-        Assert.Equal("57P01", idle.Fatal?.SqlState);
-        Assert.Equal("57P01", busy.Fatal?.SqlState);
+        Assert.Equal("57P01", idle.FatalError?.SqlState);
+        Assert.Equal("57P01", busy.FatalError?.SqlState);
     }
 
     [Fact]
@@ -285,7 +285,7 @@ public sealed class ControlTests
         world.AdvanceSeconds(1);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
-        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.Equal("57P01", client.FatalError?.SqlState);
     }
 
     [Fact]

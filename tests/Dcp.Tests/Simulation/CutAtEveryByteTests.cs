@@ -51,7 +51,7 @@ public sealed class CutAtEveryByteTests
             {
                 Databases = $"app = host=10.0.0.1 pool_size=1 retry_transactions={retries}",
                 Seed = seed,
-                Faults = network => new FaultTransport(network, Choose),
+                WrapTransport = network => new FaultTransport(network, Choose),
             }
         );
         Application application = new(world, protocol, expectsReplay: retries > 0 && seed is null);
@@ -72,7 +72,7 @@ public sealed class CutAtEveryByteTests
                 (nextPlan, connectionCount) = (cut(++offset), 0);
                 application.Run(nextPlan.ToString());
                 Assert.True(offset < 3000, "the connection never outlasts the application");
-            } while (connectionCount > 1 || world.Pool().Servers.Count == 0);
+            } while (connectionCount > 1 || world.PoolStats().Servers.Count == 0);
             Assert.True(offset > 200, $"the last cut was at {offset}");
         }
 
@@ -145,7 +145,7 @@ public sealed class CutAtEveryByteTests
 
             // After half a message, no error can be sent.
             if (client.IsClosed)
-                return client.Fatal ?? ErrorFields.Fatal(SqlState.TransactionResolutionUnknown, "closed");
+                return client.FatalError ?? ErrorFields.Fatal(SqlState.TransactionResolutionUnknown, "closed");
             SimResponse[] responses = [.. Enumerable.Range(0, responseCount).Select(_ => client.ReadResponse())];
             if (Array.Find(responses, response => response.Error is not null) is { } failed)
                 return failed.Error;

@@ -60,9 +60,9 @@ public sealed class DrainedRequestTests
     {
         await using NodePair nodes = new("inter=60s");
         nodes.OccupyServers(8);
-        Assert.Equal((4, 4), nodes.Backends);
+        Assert.Equal((4, 4), nodes.BackendCounts);
         nodes.World.Database.DrainError = s_shutdownError;
-        nodes.HealthResponses[0] = NodePair.Draining;
+        nodes.HealthResponses[0] = NodePair.DrainingResponse;
         SimClient[] clients = [.. Enumerable.Range(0, 5).Select(_ => nodes.World.Login())];
         foreach (var client in clients)
         {
@@ -70,9 +70,9 @@ public sealed class DrainedRequestTests
             nodes.World.Run();
         }
 
-        // Of five servers in use at a time one at least is the node's; no time has passed.
+        // At least one of the five busy servers is on the draining node. No time has passed, so no periodic check ran.
         Assert.Equal("DRAIN (UP)", nodes.GetStatus(0));
-        Assert.Equal(0, nodes.Backends.First);
+        Assert.Equal(0, nodes.BackendCounts.First);
         Assert.Equal(1, SumCounters(nodes).RequestRetries);
         nodes.World.AdvanceSeconds(1);
         Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
@@ -144,7 +144,7 @@ public sealed class DrainedRequestTests
     }
 
     [Fact]
-    public async Task An_error_of_that_number_that_ends_no_connection_is_the_clients()
+    public async Task A_57P01_error_that_leaves_the_connection_open_reaches_the_client()
     {
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
@@ -159,14 +159,13 @@ public sealed class DrainedRequestTests
     [InlineData("pool_mode=session", "")]
     [InlineData("flavor=postgresql check=http://:8080/health?ready=1", "")]
     public async Task Retry_drained_can_be_disabled_and_only_applies_to_CockroachDB_transactions(
-        string words,
+        string entryOptions,
         string settings
     )
     {
-        await using NodePair nodes = new($"inter=60s {words}", settings);
+        await using NodePair nodes = new($"inter=60s {entryOptions}", settings);
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => nodes.World.Login())];
-        // A server for each, which has just been used: none is opened while its node shuts down, and none has been
-        // idle.
+        // Give each client a recently used server, so that none is opened during the shutdown and none counts as idle.
         foreach (var client in clients)
             client.SendQuery("sleep 5");
         nodes.World.AdvanceSeconds(0.005);
@@ -177,7 +176,7 @@ public sealed class DrainedRequestTests
         nodes.World.AdvanceSeconds(1);
 
         Assert.All(clients, client =>
-            Assert.Contains("57P01", new[] { client.Fatal?.SqlState, client.Current.SqlState })
+            Assert.Contains("57P01", new[] { client.FatalError?.SqlState, client.PartialResponse.SqlState })
         );
         Assert.Equal(0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
@@ -194,7 +193,7 @@ public sealed class DrainedRequestTests
         client.SendQuery("echo two");
         nodes.World.AdvanceSeconds(1);
 
-        Assert.Equal("57P01", client.Current.SqlState ?? client.Fatal?.SqlState);
+        Assert.Equal("57P01", client.PartialResponse.SqlState ?? client.FatalError?.SqlState);
         Assert.Equal(0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
@@ -214,7 +213,7 @@ public sealed class DrainedRequestTests
         var nodeIndex = nodes.World.Database.Conflicts.ContainsKey("one") ? 0 : 1;
         var (current, otherNode) =
             nodeIndex == 0 ? (nodes.World.Database, nodes.Second) : (nodes.Second, nodes.World.Database);
-        nodes.HealthResponses[nodeIndex] = NodePair.Draining;
+        nodes.HealthResponses[nodeIndex] = NodePair.DrainingResponse;
         nodes.World.AdvanceSeconds(5);
 
         Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
@@ -225,7 +224,7 @@ public sealed class DrainedRequestTests
     }
 
     /// <summary>
-    /// The second try, too, may be what meets the shutdown of a node that had not announced anything.
+    /// A retry, too, may be the first request to hit a node's unannounced shutdown.
     /// </summary>
     [Theory]
     [InlineData(3, "UPDATE 1", null)]
@@ -281,7 +280,7 @@ public sealed class DrainedRequestTests
 
         Assert.Empty(nodes.World.Database.Conflicts);
         Assert.InRange(SumCounters(nodes).RequestRetries, 1, 4);
-        Assert.Equal((16, 8), (SumCounters(nodes).Retries, SumCounters(nodes).RetriesSucceeded));
+        Assert.Equal((16, 8), (SumCounters(nodes).StatementRetries, SumCounters(nodes).RetriesSucceeded));
         nodes.World.AssertClean();
     }
 

@@ -22,7 +22,7 @@ public sealed class EntryListenTests
     public async Task The_address_chooses_the_entry_of_a_database(int port, string requested, string entry)
     {
         await using var world = Start(Entries);
-        world.PoolerEndPoint = At(port);
+        world.PoolerEndPoint = EndPointAt(port);
         Assert.Equal("well", world.Login("alice", requested).Execute("echo well").Row);
         Assert.Equal(entry, Assert.Single(world.Pools.All).Database.Name);
         world.AssertClean();
@@ -34,7 +34,7 @@ public sealed class EntryListenTests
     [InlineData("*_ro = host=10.0.0.1 listen=*:5001", 6432, "app_ro", "app_ro", "app")]
     [InlineData("*_ro = host=10.0.0.1 dbname=all listen=*:5001", 5001, "app", "app_ro", "all")]
     [InlineData("* = host=10.0.0.1 listen=*:5001", 5001, "app", "app", "app")]
-    public async Task An_entry_for_many_databases_has_addresses_too(
+    public async Task A_wildcard_entry_can_have_its_own_addresses(
         string entries,
         int port,
         string requested,
@@ -43,7 +43,7 @@ public sealed class EntryListenTests
     )
     {
         await using var world = Start(entries);
-        world.PoolerEndPoint = At(port);
+        world.PoolerEndPoint = EndPointAt(port);
         world.Login("alice", requested);
         var found = Assert.Single(world.Pools.All).Database;
         Assert.Equal((entry, database), (found.Name, found.Config.DbName));
@@ -54,8 +54,8 @@ public sealed class EntryListenTests
     public async Task Databases_without_an_entry_at_the_address_are_rejected_there()
     {
         await using var world = Start("app = host=10.0.0.1\nother_ro = host=10.0.0.1 dbname=other listen=*:5001");
-        world.PoolerEndPoint = At(5001);
-        var rejected = world.BeginLogin("alice", "app").Fatal!;
+        world.PoolerEndPoint = EndPointAt(5001);
+        var rejected = world.BeginLogin("alice", "app").FatalError!;
         Assert.Equal(("3D000", "no such database at this address: app"), (rejected.SqlState, rejected.Message));
         world.AssertClean();
     }
@@ -65,7 +65,7 @@ public sealed class EntryListenTests
     {
         await using var world = Start(Entries, "admin_users = alice");
         var main = world.PoolerEndPoint;
-        world.PoolerEndPoint = At(5001);
+        world.PoolerEndPoint = EndPointAt(5001);
         Assert.NotNull(world.Login("alice", "pgbouncer").Execute("show version").Row);
         var client = world.Login("bob");
         world.PoolerEndPoint = main;
@@ -75,7 +75,7 @@ public sealed class EntryListenTests
         other.SendQuery("sleep 60000");
         world.Run();
         world.Cancel(client);
-        world.PoolerEndPoint = At(5001);
+        world.PoolerEndPoint = EndPointAt(5001);
         world.Cancel(other);
         world.Run();
         Assert.Equal(("57014", "57014"), (client.ReadResponse().SqlState, other.ReadResponse().SqlState));
@@ -83,7 +83,7 @@ public sealed class EntryListenTests
     }
 
     [Fact]
-    public async Task Rules_name_the_entry_and_a_load_balancer_names_its_clients_as_at_the_main_address()
+    public async Task HBA_rules_match_the_entry_and_PROXY_headers_work_at_its_address()
     {
         using TempFolder folder = new();
         var rules = folder.Write("hba.conf", "host app_ro all 203.0.113.7/32 trust\nhost all all all reject");
@@ -91,9 +91,9 @@ public sealed class EntryListenTests
             Entries,
             $"auth_type = hba\nauth_hba_file = {rules}\naccept_proxy_from = 10.0.0.0/24"
         );
-        world.PoolerEndPoint = At(5001);
-        Assert.True(LogIn("app").IsReady);
-        Assert.Equal("login rejected", LogIn("other").Fatal?.Message);
+        world.PoolerEndPoint = EndPointAt(5001);
+        Assert.True(LogIn("app").IsLoggedIn);
+        Assert.Equal("login rejected", LogIn("other").FatalError?.Message);
         world.AssertClean();
 
         SimClient LogIn(string database)
@@ -107,7 +107,7 @@ public sealed class EntryListenTests
     }
 
     [Fact]
-    public async Task The_console_shows_which_name_leads_where()
+    public async Task Show_addresses_maps_database_names_to_entries()
     {
         await using var harness = await PoolerHarness.StartAsync(
             "[databases]\napp_ro = host=10.0.0.1 user=app dbname=app listen=10.0.0.9:5001\n"
@@ -128,7 +128,7 @@ public sealed class EntryListenTests
     public async Task A_reload_adds_moves_and_removes_addresses_and_no_client_notices()
     {
         await using var world = Start("app = host=10.0.0.1");
-        world.PoolerEndPoint = At(5001);
+        world.PoolerEndPoint = EndPointAt(5001);
         Assert.Null(world.TryConnect());
 
         Reload(world, "app_ro = host=10.0.0.1 dbname=app listen=*:5001");
@@ -143,7 +143,7 @@ public sealed class EntryListenTests
 
         Reload(world, "app_ro = host=10.0.0.1 dbname=app\napp_report = host=10.0.0.1 dbname=app listen=*:5002");
         Assert.Null(world.TryConnect());
-        world.PoolerEndPoint = At(5002);
+        world.PoolerEndPoint = EndPointAt(5002);
         var third = world.Login();
         Assert.All([first, second, third], client => Assert.Equal("well", client.Execute("echo well").Row));
         world.AssertClean();
@@ -153,7 +153,8 @@ public sealed class EntryListenTests
     public async Task An_address_that_is_taken_is_an_error_and_is_served_when_it_is_free()
     {
         await using var world = Start("app = host=10.0.0.1");
-        var other = world.Network.Listen(new IPEndPoint(IPAddress.Any, 5001), ListenSettings.Default, _ => { });
+        var blockingListener = world.Network.Listen(new IPEndPoint(IPAddress.Any, 5001), ListenSettings.Default, _ =>
+        { });
 
         Reload(world, "app_ro = host=10.0.0.1 dbname=app listen=0.0.0.0:5001");
         Assert.Contains(world.Log.Lines, line =>
@@ -161,15 +162,15 @@ public sealed class EntryListenTests
         );
         Assert.Equal("well", world.Login().Execute("echo well").Row);
 
-        await other.UnbindAsync();
+        await blockingListener.UnbindAsync();
         for (var i = 0; i < 6000 && !world.Pooler.ListensOn(new("0.0.0.0", 5001)); i++)
         {
-            // The listeners are opened again on a thread of the system's.
+            // The listeners are opened again on a real thread, outside the simulation.
             world.AdvanceSeconds(1);
             await Task.Delay(10, TestContext.Current.CancellationToken);
         }
 
-        world.PoolerEndPoint = At(5001);
+        world.PoolerEndPoint = EndPointAt(5001);
         Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
     }
@@ -178,21 +179,21 @@ public sealed class EntryListenTests
     public async Task Clients_that_had_to_wait_before_their_login_get_the_entry_of_their_address()
     {
         await using var world = Start(Entries);
-        world.PoolerEndPoint = At(5002);
+        world.PoolerEndPoint = EndPointAt(5002);
         var host = world.Pooler.Host;
-        host.Draining.Begin(world.PoolerEndPoint.Address);
+        host.DrainingAddresses.Begin(world.PoolerEndPoint.Address);
         var client = world.BeginLogin("alice", "other");
-        Assert.False(client.IsReady);
+        Assert.False(client.IsLoggedIn);
 
-        host.Draining.Cancel(world.PoolerEndPoint.Address);
+        host.DrainingAddresses.Cancel(world.PoolerEndPoint.Address);
         host.AcceptHeldConnections();
         world.Run();
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         Assert.Equal("other_ro", Assert.Single(world.Pools.All).Database.Name);
         world.AssertClean();
     }
 
-    private static IPEndPoint At(int port) => new(IPAddress.Parse("10.0.0.9"), port);
+    private static IPEndPoint EndPointAt(int port) => new(IPAddress.Parse("10.0.0.9"), port);
 
     private static World Start(string databases, string settings = "") =>
         World.Start(new WorldOptions { Databases = databases, Settings = settings });

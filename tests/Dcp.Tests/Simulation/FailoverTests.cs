@@ -6,21 +6,23 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>A standby is promoted, an old primary comes back, a check fails: what clients notice of it.</summary>
+/// <summary>
+/// A standby is promoted, an old primary comes back, a check fails: what clients notice in each case.
+/// </summary>
 public sealed class FailoverTests
 {
-    private const string CheckKeys = "check=query check_user=alice check_query='echo 1' inter=1s fall=2 rise=1";
-    private const string TwoHosts = $"host=10.0.0.1,10.0.0.2 target_session_attrs=read-write {CheckKeys}";
+    private const string CheckOptions = "check=query check_user=alice check_query='echo 1' inter=1s fall=2 rise=1";
+    private const string TwoHosts = $"host=10.0.0.1,10.0.0.2 target_session_attrs=read-write {CheckOptions}";
 
     [Fact]
     public async Task No_commit_is_confirmed_that_the_new_primary_does_not_have()
     {
-        await using var world = StartTwo(out var other);
+        await using var world = StartWithStandby(out var secondHost);
         var client = world.Login();
         client.SendQuery("sleep 20000");
         world.AdvanceSeconds(2);
         world.Database.Stall(true);
-        Promote(other, 2);
+        Promote(secondHost, 2);
         world.AdvanceSeconds(2);
         var error = client.ReadResponse().Error;
         Assert.Equal(
@@ -29,7 +31,7 @@ public sealed class FailoverTests
         );
         Assert.Equal("new", client.Execute("echo new").Row);
 
-        // The old primary thaws, and still says that it is one.
+        // The old primary resumes and still claims to be the primary.
         world.Database.Stall(false);
         world.AdvanceSeconds(5);
         world.OccupyServers(4);
@@ -37,7 +39,7 @@ public sealed class FailoverTests
         Assert.Equal(1, world.Log.Count("app/10.0.0.1 claims to be the primary (timeline 1), but 10.0.0.2"));
         Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
 
-        // It follows the new one, and would be used again if it were promoted.
+        // The old primary becomes a standby, so it counts as up again.
         SetRole(world.Database, isStandby: true);
         world.AdvanceSeconds(3);
         Assert.Equal([true, true], GetTargetStates(world).Select(target => target.IsUp));
@@ -45,17 +47,17 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_host_in_maintenance_is_no_newer_primary()
+    public async Task A_newer_primary_in_maintenance_does_not_supersede_the_old_one()
     {
-        await using var world = StartTwo(out var other);
-        Promote(other, 2);
+        await using var world = StartWithStandby(out var secondHost);
+        Promote(secondHost, 2);
         world.AdvanceSeconds(3);
         Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
 
         Targets(world).TrySetAdmin("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(2);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
-        Assert.Empty(other.Backends);
+        Assert.Empty(secondHost.Backends);
         world.AssertClean();
     }
 
@@ -65,28 +67,28 @@ public sealed class FailoverTests
     {
         await using var world = Start(
             "host=10.0.0.1,10.0.0.2 target_session_attrs=read-write server_keepalive_timeout=45",
-            out var other
+            out var secondHost
         );
         SetRole(world.Database, isStandby: false);
-        SetRole(other, isStandby: false);
-        (world.Database.Schema.Timeline, other.Schema.Timeline) = (4, 5);
+        SetRole(secondHost, isStandby: false);
+        (world.Database.Schema.Timeline, secondHost.Schema.Timeline) = (4, 5);
         world.OccupyServers(1);
         world.OccupyServers(1);
-        world.Pool().Pool.CloseAll("the test wants none");
+        world.PoolStats().Pool.CloseAll("the test wants none");
         world.OccupyServers(8);
 
-        Assert.Equal((0, 8), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((0, 8), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_check_that_fails_takes_no_working_server_from_the_only_primary()
+    public async Task A_failing_check_keeps_the_only_primary_s_open_servers()
     {
-        await using var world = StartTwo(out var other);
+        await using var world = StartWithStandby(out var secondHost);
         world.OccupyServers(4);
         var logins = world.Database.LoginCount;
 
-        // As with a postmaster that hangs: there are no new sessions, and those that there are work.
+        // As with a postmaster that hangs: new connections fail, and existing ones keep working.
         world.Database.StopListening();
         world.AdvanceSeconds(30);
         Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
@@ -97,9 +99,9 @@ public sealed class FailoverTests
         }
 
         Assert.True(world.Database.LoginCount - logins <= 2, "only checks that were under way have logged in");
-        Assert.Empty(other.Backends);
+        Assert.Empty(secondHost.Backends);
 
-        Promote(other, 2);
+        Promote(secondHost, 2);
         world.AdvanceSeconds(2);
         Assert.Empty(world.Database.Backends);
         world.OccupyServers(4);
@@ -111,7 +113,7 @@ public sealed class FailoverTests
     [Fact]
     public async Task A_frozen_primary_gets_no_more_requests_and_its_clients_wait_for_the_next()
     {
-        await using var world = StartTwo(out var other);
+        await using var world = StartWithStandby(out var secondHost);
         world.OccupyServers(4);
         world.Database.Stall(true);
         world.AdvanceSeconds(4);
@@ -125,7 +127,7 @@ public sealed class FailoverTests
         Assert.StartsWith("app: no host is read-write, 4 clients waiting, ", problem.Text, StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count("no host is read-write"));
 
-        Promote(other, 2);
+        Promote(secondHost, 2);
         world.AdvanceSeconds(3);
         Assert.All(clients, client => Assert.Equal("in", client.ReadResponse().Row));
         Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).Until);
@@ -140,32 +142,32 @@ public sealed class FailoverTests
     [InlineData(false)]
     public async Task New_clients_are_sent_the_role_that_the_last_check_found(bool hasServers)
     {
-        await using var world = Start($"host=10.0.0.1 {CheckKeys}", out _);
+        await using var world = Start($"host=10.0.0.1 {CheckOptions}", out _);
         SetRole(world.Database, isStandby: true);
         world.OccupyServers(1);
-        Assert.Equal("on", GetLoginRole(world));
+        Assert.Equal("on", GetInHotStandbyAtLogin(world));
         if (!hasServers)
-            world.Pool().Pool.CloseAll("the test wants none");
+            world.PoolStats().Pool.CloseAll("the test wants none");
         SetRole(world.Database, isStandby: false);
         world.AdvanceSeconds(1.2);
-        Assert.Equal("off", GetLoginRole(world));
+        Assert.Equal("off", GetInHotStandbyAtLogin(world));
         SetRole(world.Database, isStandby: true);
         world.AdvanceSeconds(1.2);
-        Assert.Equal("on", GetLoginRole(world));
+        Assert.Equal("on", GetInHotStandbyAtLogin(world));
         world.AssertClean();
     }
 
     [Fact]
     public async Task New_clients_are_sent_the_new_default_for_read_only_transactions()
     {
-        await using var world = Start($"host=10.0.0.1 {CheckKeys}", out _);
+        await using var world = Start($"host=10.0.0.1 {CheckOptions}", out _);
         SetRole(world.Database, isStandby: false);
         world.OccupyServers(1);
         world.AdvanceSeconds(2);
-        Assert.Equal("off", world.Login().Parameters[TargetRole.ReadOnlyDefault]);
-        world.Database.Defaults[TargetRole.ReadOnlyDefault] = "on";
+        Assert.Equal("off", world.Login().Parameters[TargetRole.ReadOnlyParameter]);
+        world.Database.Defaults[TargetRole.ReadOnlyParameter] = "on";
         world.AdvanceSeconds(1.2);
-        Assert.Equal("on", world.Login().Parameters[TargetRole.ReadOnlyDefault]);
+        Assert.Equal("on", world.Login().Parameters[TargetRole.ReadOnlyParameter]);
         world.AssertClean();
     }
 
@@ -174,15 +176,15 @@ public sealed class FailoverTests
     {
         await using var world = Start(
             "host=10.0.0.2,10.0.0.1 load_balance_hosts=disable target_session_attrs=read-write",
-            out var other
+            out var secondHost
         );
-        SetRole(other, isStandby: true);
-        other.Defaults["TimeZone"] = "Mars/Olympus";
+        SetRole(secondHost, isStandby: true);
+        secondHost.Defaults["TimeZone"] = "Mars/Olympus";
         SetRole(world.Database, isStandby: false);
         world.OccupyServers(2);
         var client = world.Login();
 
-        Assert.Equal("off", client.Parameters[TargetRole.InHotStandby]);
+        Assert.Equal("off", client.Parameters[TargetRole.HotStandbyParameter]);
         Assert.NotEqual("Mars/Olympus", client.Parameters["TimeZone"]);
         world.AssertClean();
     }
@@ -197,13 +199,13 @@ public sealed class FailoverTests
         SetRole(world.Database, isStandby: false);
         foreach (var backend in world.Database.Backends.ToArray())
             backend.SendUnsolicited(connection =>
-                BackendMessages.WriteParameterStatus(connection, TargetRole.InHotStandby, "off")
+                BackendMessages.WriteParameterStatus(connection, TargetRole.HotStandbyParameter, "off")
             );
         world.Run();
-        Assert.All(clients, client => Assert.Equal("on", client.Parameters[TargetRole.InHotStandby]));
+        Assert.All(clients, client => Assert.Equal("on", client.Parameters[TargetRole.HotStandbyParameter]));
 
         Assert.All(clients, client => Assert.Equal("in", client.Execute("echo in").Row));
-        Assert.All(clients, client => Assert.Equal("off", client.Parameters[TargetRole.InHotStandby]));
+        Assert.All(clients, client => Assert.Equal("off", client.Parameters[TargetRole.HotStandbyParameter]));
         world.AssertClean();
     }
 
@@ -224,10 +226,10 @@ public sealed class FailoverTests
         Assert.Equal("25006", writer.Execute("fail 25006").Error?.SqlState);
         world.Run();
         Assert.True(writer.IsClosed);
-        Assert.Equal("the database has become a standby", writer.Fatal?.Message);
+        Assert.Equal("the database has become a standby", writer.FatalError?.Message);
         Assert.Equal("in", reader.Execute("echo in").Row);
 
-        // This one knows that it is on a standby.
+        // A client that logs in now knows that it is on a standby.
         var late = world.Login();
         Assert.Equal("25006", late.Execute("fail 25006").Error?.SqlState);
         Assert.Equal("in", late.Execute("echo in").Row);
@@ -237,27 +239,27 @@ public sealed class FailoverTests
     [Fact]
     public async Task A_new_client_learns_that_the_primary_is_full()
     {
-        await using var world = Start("host=10.0.0.1,10.0.0.2 target_session_attrs=read-write", out var other);
+        await using var world = Start("host=10.0.0.1,10.0.0.2 target_session_attrs=read-write", out var secondHost);
         SetRole(world.Database, isStandby: false);
-        SetRole(other, isStandby: true);
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.TooManyConnections, "sorry, too many clients already");
+        SetRole(secondHost, isStandby: true);
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.TooManyConnections, "sorry, too many clients already");
         for (var i = 0; i < 3; i++)
         {
             var client = world.BeginLogin(parameters: ("application_name", "psql"));
             world.AdvanceSeconds(2);
-            Assert.Equal("sorry, too many clients already", client.Fatal?.Message);
+            Assert.Equal("sorry, too many clients already", client.FatalError?.Message);
         }
 
-        world.Database.Rejection = null;
+        world.Database.LoginError = null;
         world.AdvanceSeconds(2);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
-    private static string GetLoginRole(World world)
+    private static string GetInHotStandbyAtLogin(World world)
     {
         var client = world.Login();
-        var reported = client.Parameters[TargetRole.InHotStandby];
+        var reported = client.Parameters[TargetRole.HotStandbyParameter];
         client.Terminate();
         world.Run();
         return reported;
@@ -269,17 +271,17 @@ public sealed class FailoverTests
     private static IReadOnlyList<TargetState> GetTargetStates(World world) => Targets(world).Members;
 
     /// <summary>A primary on timeline 1, and a standby.</summary>
-    private static World StartTwo(out ScriptedDatabase other)
+    private static World StartWithStandby(out ScriptedDatabase secondHost)
     {
-        var world = Start(TwoHosts, out other);
+        var world = Start(TwoHosts, out secondHost);
         SetRole(world.Database, isStandby: false);
         world.Database.Schema.Timeline = 1;
-        SetRole(other, isStandby: true);
+        SetRole(secondHost, isStandby: true);
         world.AdvanceSeconds(2);
         return world;
     }
 
-    private static World Start(string entry, out ScriptedDatabase other)
+    private static World Start(string entry, out ScriptedDatabase secondHost)
     {
         var world = World.Start(
             new WorldOptions
@@ -288,7 +290,7 @@ public sealed class FailoverTests
                 Settings = "default_pool_size = 8\nserver_idle_timeout = 0",
             }
         );
-        other = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        secondHost = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
         return world;
     }
 
@@ -300,7 +302,7 @@ public sealed class FailoverTests
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyDefault] = "off";
+        database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
     }
 }

@@ -4,10 +4,10 @@ using static Dcp.Tests.Simulation.ReadRoutingWorld;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>The commits that a read on a standby sees, and what it costs to be sure of them.</summary>
+/// <summary>Which commits a read on a standby must see, and the cost of that guarantee.</summary>
 public sealed class FreshReadsTests
 {
-    private const string BySession = "statement reads_consistency=session";
+    private const string SessionConsistency = "statement reads_consistency=session";
 
     [Fact]
     public async Task A_read_waits_for_a_commit_that_dcp_has_not_seen()
@@ -52,7 +52,7 @@ public sealed class FreshReadsTests
     }
 
     [Fact]
-    public async Task Reads_do_not_wait_for_a_standby_that_is_known_to_need_longer()
+    public async Task Reads_do_not_wait_for_a_standby_that_is_known_to_be_too_slow()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
@@ -121,12 +121,12 @@ public sealed class FreshReadsTests
     public async Task Each_statement_of_a_transaction_waits_unless_it_keeps_the_first_snapshot()
     {
         await using var world = Start("declared", out var standby);
-        var (client, repeatable) = (Login(world), Login(world));
+        var (client, repeatableReader) = (Login(world), Login(world));
         Assert.Null(client.Execute("begin read only").Error);
-        Assert.Null(repeatable.Execute("begin isolation level repeatable read read only").Error);
-        Assert.All([client, repeatable], one => Assert.Null(one.Execute(ReadSql).Error));
+        Assert.Null(repeatableReader.Execute("begin isolation level repeatable read read only").Error);
+        Assert.All([client, repeatableReader], one => Assert.Null(one.Execute(ReadSql).Error));
         AdvanceWal(world.Database, 200);
-        Assert.Null(repeatable.Execute(ReadSql).Error);
+        Assert.Null(repeatableReader.Execute(ReadSql).Error);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.3);
         Assert.Equal(0, client.ResponseCount);
@@ -134,12 +134,12 @@ public sealed class FreshReadsTests
         world.AdvanceSeconds(0.1);
         Assert.Null(client.ReadResponse().Error);
 
-        // It cannot move, so after max_lag it gets what the standby has.
+        // An open transaction cannot move to the primary, so after max_lag it reads stale data.
         AdvanceWal(world.Database, 300);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(1.2);
         Assert.Null(client.ReadResponse().Error);
-        Assert.All([client, repeatable], one => Assert.Equal("COMMIT", one.Execute("commit").Tag));
+        Assert.All([client, repeatableReader], one => Assert.Equal("COMMIT", one.Execute("commit").Tag));
         Assert.Equal((0, 5), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
@@ -191,18 +191,18 @@ public sealed class FreshReadsTests
         world.AdvanceSeconds(1.5);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(5);
-        Assert.Equal(1, world.Pool().Waiting);
+        Assert.Equal(1, world.PoolStats().Waiting);
         world.Cancel(client);
         world.Run();
         Assert.Equal(SqlState.QueryCanceled, client.ReadResponse().SqlState);
-        Assert.Equal(0, world.Pool().Waiting);
+        Assert.Equal(0, world.PoolStats().Waiting);
         Assert.Equal("in", client.Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("statement", 0)]
-    [InlineData(BySession, 1)]
+    [InlineData(SessionConsistency, 1)]
     public async Task Without_a_primary_only_session_consistency_can_be_proven(string reads, int responses)
     {
         await using var world = Start(reads, out _);
@@ -215,12 +215,12 @@ public sealed class FreshReadsTests
     }
 
     [Fact]
-    public async Task With_session_consistency_only_own_writes_and_those_of_the_same_name_count()
+    public async Task With_session_consistency_only_writes_of_the_same_dcp_session_count()
     {
-        await using var world = Start(BySession, out var standby);
-        var (writer, named, other) = (Login(world), Login(world), Login(world));
-        Assert.All([writer, named], one => Assert.Null(one.Execute("set dcp.session to 'user-42'").Error));
-        Assert.All([named, other], one => Assert.Null(one.Execute(ReadSql).Error));
+        await using var world = Start(SessionConsistency, out var standby);
+        var (writer, sameSessionReader, other) = (Login(world), Login(world), Login(world));
+        Assert.All([writer, sameSessionReader], one => Assert.Null(one.Execute("set dcp.session to 'user-42'").Error));
+        Assert.All([sameSessionReader, other], one => Assert.Null(one.Execute(ReadSql).Error));
 
         // The writer keeps its server, so its lease does not end with the write.
         Assert.Null(writer.Execute("create temp table t").Error);
@@ -229,14 +229,14 @@ public sealed class FreshReadsTests
         AdvanceWal(world.Database, 200);
         Assert.Null(other.Execute(ReadSql).Error);
         Assert.Equal((0, 3), CountExecuted(world, standby, "values"));
-        Assert.Null(ExecuteAndWait(world, named, ReadSql).Error);
+        Assert.Null(ExecuteAndWait(world, sameSessionReader, ReadSql).Error);
         Assert.Equal((1, 3), CountExecuted(world, standby, "values"));
     }
 
     [Fact]
     public async Task With_session_consistency_a_pause_does_not_hide_a_standbys_lag()
     {
-        await using var world = Start(BySession, out var standby);
+        await using var world = Start(SessionConsistency, out var standby);
         var client = Login(world);
         Assert.Null(client.Execute(ReadSql).Error);
         world.AdvanceSeconds(10);
@@ -250,7 +250,7 @@ public sealed class FreshReadsTests
     [Fact]
     public async Task With_session_consistency_a_busy_reader_reaches_a_standby_that_always_lags()
     {
-        await using var world = Start(BySession, out var standby);
+        await using var world = Start(SessionConsistency, out var standby);
         var client = world.Login();
         Assert.Null(client.Execute("echo ready").Error);
         client.SendQuery(ReadSql);

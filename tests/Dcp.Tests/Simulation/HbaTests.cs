@@ -2,7 +2,7 @@ using Dcp.Tests.Config;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>auth_type = hba: the first rule about a client says how it logs in.</summary>
+/// <summary>auth_type = hba: the first matching rule decides how a client logs in.</summary>
 public sealed class HbaTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -17,24 +17,24 @@ public sealed class HbaTests : IDisposable
     [InlineData("hostssl all all all trust", "28000", "no authentication method is found")]
     public async Task The_matching_rule_decides_the_login(string rules, string? sqlState, string? message)
     {
-        await using var world = World.Start(Settings(rules));
+        await using var world = World.Start(WriteRulesAndGetSettings(rules));
         var client = world.BeginLogin();
 
-        Assert.Equal((sqlState, message), (client.Fatal?.SqlState, client.Fatal?.Message));
+        Assert.Equal((sqlState, message), (client.FatalError?.SqlState, client.FatalError?.Message));
         world.AssertClean();
     }
 
     [Fact]
     public async Task New_rules_come_with_a_reload()
     {
-        var settings = Settings("host all all all trust");
+        var settings = WriteRulesAndGetSettings("host all all all trust");
         await using var world = World.Start(settings);
-        var before = world.Login();
+        var existingClient = world.Login();
         _folder.Write("hba.conf", "host all all all reject");
 
         Assert.Null(world.Reload(new WorldOptions { Settings = settings }));
-        Assert.Equal("login rejected", world.BeginLogin().Fatal?.Message);
-        Assert.Equal("still", before.Execute("echo still").Row);
+        Assert.Equal("login rejected", world.BeginLogin().FatalError?.Message);
+        Assert.Equal("still", existingClient.Execute("echo still").Row);
         world.AssertClean();
     }
 
@@ -47,15 +47,16 @@ public sealed class HbaTests : IDisposable
             var guesser = world.Connect();
             guesser.LogIn("alice", "app", "wrong");
             world.Run();
-            Assert.Equal(i == 0, guesser.Fatal is not null);
+            Assert.Equal(i == 0, guesser.FatalError is not null);
             if (i == 1)
                 world.AdvanceSeconds(1);
-            Assert.Equal("28P01", guesser.Fatal?.SqlState);
+            Assert.Equal("28P01", guesser.FatalError?.SqlState);
         }
 
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
-    private string Settings(string rules) => $"auth_type = hba\nauth_hba_file = {_folder.Write("hba.conf", rules)}";
+    private string WriteRulesAndGetSettings(string rules) =>
+        $"auth_type = hba\nauth_hba_file = {_folder.Write("hba.conf", rules)}";
 }

@@ -11,19 +11,19 @@ public sealed class HostLimitTests
     public async Task A_burst_in_one_database_leaves_the_other_its_share(int reactors)
     {
         await using var world = World.Start(new WorldOptions { Settings = Settings, Reactors = reactors });
-        var burst = Begin(world, "app", 30);
-        Work(world, burst);
-        Assert.Equal((8, 0), (Count(world, "app"), Count(world, "other")));
+        var burst = StartBusyClients(world, "app", 30);
+        RunWorkload(world, burst);
+        Assert.Equal((8, 0), (CountServers(world, "app"), CountServers(world, "other")));
 
-        var others = Begin(world, "other", 30);
-        Work(world, [.. burst, .. others]);
-        Assert.Equal((5, 5), (Count(world, "app"), Count(world, "other")));
+        var others = StartBusyClients(world, "other", 30);
+        RunWorkload(world, [.. burst, .. others]);
+        Assert.Equal((5, 5), (CountServers(world, "app"), CountServers(world, "other")));
 
         foreach (var client in others)
             client.Terminate();
         world.AdvanceSeconds(1);
-        Work(world, burst);
-        Assert.Equal(8, Count(world, "app"));
+        RunWorkload(world, burst);
+        Assert.Equal(8, CountServers(world, "app"));
         AssertClean(world);
     }
 
@@ -53,15 +53,15 @@ public sealed class HostLimitTests
     public async Task A_lower_limit_closes_servers_as_they_come_back()
     {
         await using var world = World.Start(Settings);
-        var clients = Begin(world, "app", 30);
-        Work(world, clients);
+        var clients = StartBusyClients(world, "app", 30);
+        RunWorkload(world, clients);
         world.Reload(new WorldOptions { Settings = "max_host_connections = 4\ndefault_pool_size = 20" });
-        Work(world, clients);
-        Assert.Equal(4, Count(world, "app"));
+        RunWorkload(world, clients);
+        Assert.Equal(4, CountServers(world, "app"));
 
         world.Reload(new WorldOptions { Settings = "default_pool_size = 20" });
-        Work(world, clients);
-        Assert.Equal(20, Count(world, "app"));
+        RunWorkload(world, clients);
+        Assert.Equal(20, CountServers(world, "app"));
         AssertClean(world);
     }
 
@@ -71,17 +71,17 @@ public sealed class HostLimitTests
         await using var world = World.Start(
             "max_host_connections = 10\ndefault_pool_size = auto\nauto_pool_size_max = 50"
         );
-        var clients = Begin(world, "app", 60);
+        var clients = StartBusyClients(world, "app", 60);
         for (var i = 0; i < 10; i++)
-            Work(world, clients);
+            RunWorkload(world, clients);
 
-        Assert.InRange(Count(world, "app"), 2, 8);
+        Assert.InRange(CountServers(world, "app"), 2, 8);
         Assert.InRange(world.Pools.All.Single(pool => pool.Database.Name == "app").Size, 2, 8);
         AssertClean(world);
     }
 
     /// <summary>Starts a number of clients that always have work.</summary>
-    private static SimClient[] Begin(World world, string database, int count)
+    private static SimClient[] StartBusyClients(World world, string database, int count)
     {
         SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => world.Login(database: database))];
         foreach (var client in clients)
@@ -89,7 +89,7 @@ public sealed class HostLimitTests
         return clients;
     }
 
-    private static void Work(World world, SimClient[] clients)
+    private static void RunWorkload(World world, SimClient[] clients)
     {
         var limit = world.Pooler.Host.Settings.MaxHostConnections;
         var before = world.Database.Backends.Count;
@@ -106,13 +106,13 @@ public sealed class HostLimitTests
         }
     }
 
-    private static int Count(World world, string database) =>
+    private static int CountServers(World world, string database) =>
         world.Pools.All.Where(pool => pool.Database.Name == database).Sum(pool => pool.Snapshot().Servers.Count);
 
     private static void AssertClean(World world)
     {
         world.AssertClean();
-        Assert.All(world.Pooler.Host.Registry.HostLimits.All, host => Assert.Equal(0, host.Total.Count));
+        Assert.All(world.Pooler.Host.Registry.HostLimits.All, host => Assert.Equal(0, host.TotalLimit.Count));
         Assert.All(world.Pooler.Host.Registry.Databases, database => Assert.Equal(0, database.HostSlotCount));
     }
 }

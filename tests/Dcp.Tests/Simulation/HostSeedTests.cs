@@ -72,13 +72,13 @@ public sealed class HostSeedTests
                 break;
             case 3 or 4 or 5 when clients.Count > 0:
                 var client = clients[random.Next(clients.Count)];
-                if (client is { IsReady: true, IsClosed: false })
+                if (client is { IsLoggedIn: true, IsClosed: false })
                     client.SendQuery($"sleep {random.Next(1, 500)}");
                 break;
             case 6 when clients.Count > 0:
-                var departing = clients[random.Next(clients.Count)];
-                clients.Remove(departing);
-                departing.Terminate();
+                var leavingClient = clients[random.Next(clients.Count)];
+                clients.Remove(leavingClient);
+                leavingClient.Terminate();
                 break;
             case 7 when host.IsListening:
                 host.Stop();

@@ -80,7 +80,7 @@ public sealed class HostStateTests
         Assert.Equal("DOWN", nodes.GetStatus(index));
         Assert.Equal(
             isSilent,
-            (client.Fatal ?? (client.ResponseCount > 0 ? client.ReadResponse().Error : null)) is not null
+            (client.FatalError ?? (client.ResponseCount > 0 ? client.ReadResponse().Error : null)) is not null
         );
         Assert.Equal("elsewhere", nodes.World.Login().Execute("echo elsewhere").Row);
     }
@@ -92,14 +92,14 @@ public sealed class HostStateTests
                     if (server.Available == 0 || !answers())
                         return;
                     server.ReadBuffered(server.Available);
-                    server.Write(Encoding.ASCII.GetBytes(NodePair.Ok));
+                    server.Write(Encoding.ASCII.GetBytes(NodePair.ReadyResponse));
                     server.Shutdown();
                 });
 
     /// <summary>The status for the console, dcp top and the dashboard, and the value of dcp_target_up.</summary>
     private static (string Status, double Up) GetState(World world)
     {
-        var target = world.Pooler.Host.Registry.Find("app")!.Targets!.Members[0];
+        var target = world.Pooler.Host.Registry.FindOrCreate("app")!.Targets!.Members[0];
         var up = TargetMetrics
             .Collect(world.Pooler, world.Network.Reactors[0].Clock)
             .Single(family => family.Name == "dcp.target.up")

@@ -15,7 +15,7 @@ public sealed class HostTests
     [Fact]
     public async Task One_dead_host_of_two_causes_no_client_error()
     {
-        await using var world = Start(TwoHosts, out _, second: false);
+        await using var world = Start(TwoHosts, out _, isSecondListening: false);
         for (var i = 0; i < 10; i++)
             Assert.Equal("in", world.Login().Execute("echo in").Row);
 
@@ -29,25 +29,25 @@ public sealed class HostTests
     [InlineData("disable", 8, 0)]
     public async Task Servers_are_spread_as_the_policy_says(string policy, int first, int second)
     {
-        await using var world = Start($"{TwoHosts} load_balance_hosts={policy}", out var other);
+        await using var world = Start($"{TwoHosts} load_balance_hosts={policy}", out var secondHost);
         world.OccupyServers(8);
 
-        Assert.Equal((first, second), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((first, second), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_host_that_its_checks_find_down_loses_its_idle_servers_and_gets_no_new_ones()
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=2", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=2", out var secondHost);
         world.OccupyServers(8);
-        other.StopListening();
+        secondHost.StopListening();
         world.AdvanceSeconds(5);
-        Assert.Equal((4, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((4, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is DOWN"));
 
         world.OccupyServers(8);
-        Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((8, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
@@ -56,15 +56,15 @@ public sealed class HostTests
     {
         await using var world = Start(
             "host=10.0.0.2,10.0.0.1 load_balance_hosts=first check=tcp inter=1s fall=2",
-            out var other
+            out var secondHost
         );
         var client = world.Login();
         Assert.Null(client.Execute("begin").Error);
-        other.StopListening();
+        secondHost.StopListening();
         world.AdvanceSeconds(5);
         Assert.Equal("in", client.Execute("echo in").Row);
         Assert.Null(client.Execute("commit").Error);
-        Assert.Empty(other.Backends);
+        Assert.Empty(secondHost.Backends);
         Assert.Equal("in", client.Execute("echo in").Row);
         world.AssertClean();
     }
@@ -74,48 +74,51 @@ public sealed class HostTests
     {
         await using var world = Start(
             "host=10.0.0.2,10.0.0.1 load_balance_hosts=first check=tcp inter=1s fall=2 on_marked_down=shutdown-sessions",
-            out var other
+            out var secondHost
         );
         var client = world.Login();
         client.SendQuery("sleep 60000");
         world.Run();
-        other.StopListening();
+        secondHost.StopListening();
         world.AdvanceSeconds(5);
 
-        Assert.Empty(other.Backends);
+        Assert.Empty(secondHost.Backends);
         Assert.True(client.IsClosed || client.ResponseCount > 0);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_host_that_comes_back_gets_its_share_of_the_servers_that_there_are()
+    public async Task Existing_servers_are_rebalanced_when_a_host_comes_back()
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1", out var other);
-        other.StopListening();
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1", out var secondHost);
+        secondHost.StopListening();
         world.AdvanceSeconds(3);
         world.OccupyServers(8);
-        Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((8, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
 
-        other.Start();
+        secondHost.Start();
         world.AdvanceSeconds(10);
-        Assert.Equal((4, 4), (world.Database.Backends.Count, other.Backends.Count));
-        var logins = world.Database.LoginCount + other.LoginCount;
+        Assert.Equal((4, 4), (world.Database.Backends.Count, secondHost.Backends.Count));
+        var logins = world.Database.LoginCount + secondHost.LoginCount;
         world.AdvanceSeconds(30);
-        Assert.Equal(logins, world.Database.LoginCount + other.LoginCount);
+        Assert.Equal(logins, world.Database.LoginCount + secondHost.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
     public async Task No_more_busy_servers_are_moved_than_necessary()
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1 pool_mode=session", out var other);
-        other.StopListening();
+        await using var world = Start(
+            $"{TwoHosts} check=tcp inter=1s fall=1 rise=1 pool_mode=session",
+            out var secondHost
+        );
+        secondHost.StopListening();
         world.AdvanceSeconds(3);
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => world.Login())];
         Assert.All(clients, client => Assert.Equal("in", client.Execute("echo in").Row));
-        other.Start();
+        secondHost.Start();
         world.AdvanceSeconds(20);
-        Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((8, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
         foreach (var client in clients)
             client.Terminate();
         world.AdvanceSeconds(1);
@@ -129,65 +132,69 @@ public sealed class HostTests
     {
         await using var world = Start(
             $"{TwoHosts} target_session_attrs=primary",
-            out var other,
+            out var secondHost,
             settings: "query_wait_timeout = 0"
         );
         SetRole(world.Database, isStandby: true);
-        SetRole(other, isStandby: true);
+        SetRole(secondHost, isStandby: true);
         var client = world.BeginLogin();
         world.AdvanceSeconds(50);
-        Assert.False(client.IsReady);
+        Assert.False(client.IsLoggedIn);
 
-        SetRole(other, isStandby: false);
+        SetRole(secondHost, isStandby: false);
         world.AdvanceSeconds(1.1);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
     [Fact]
     public async Task Slow_start_fills_a_host_gradually()
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1 slowstart=60s", out var other);
-        other.StopListening();
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1 slowstart=60s", out var secondHost);
+        secondHost.StopListening();
         world.AdvanceSeconds(3);
         world.OccupyServers(8);
-        other.Start();
+        secondHost.Start();
         world.AdvanceSeconds(15);
-        var early = other.Backends.Count;
+        var earlyServerCount = secondHost.Backends.Count;
         world.AdvanceSeconds(70);
 
-        Assert.InRange(early, 0, 2);
-        Assert.Equal((4, 4), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.InRange(earlyServerCount, 0, 2);
+        Assert.Equal((4, 4), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
     public async Task When_every_host_is_down_clients_wait_and_are_served_as_soon_as_one_is_up()
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1", out var other);
-        other.StopListening();
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1", out var secondHost);
+        secondHost.StopListening();
         world.Database.StopListening();
         world.AdvanceSeconds(3);
         var client = world.BeginLogin();
         world.AdvanceSeconds(20);
-        Assert.False(client.IsReady);
+        Assert.False(client.IsLoggedIn);
 
         world.Database.Start();
         world.AdvanceSeconds(1.2);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_host_that_does_not_answer_leaves_time_for_the_next()
     {
-        await using var world = Start("host=10.0.0.2,10.0.0.1", out var other, settings: "server_connect_timeout = 6");
-        other.Behaviour = LoginBehaviour.Silent;
+        await using var world = Start(
+            "host=10.0.0.2,10.0.0.1",
+            out var secondHost,
+            settings: "server_connect_timeout = 6"
+        );
+        secondHost.Behaviour = LoginBehaviour.Silent;
         var client = world.BeginLogin();
         world.AdvanceSeconds(3.1);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
 
-        // From now on the other one comes first.
+        // From now on the responsive host is tried first.
         world.OccupyServers(3);
         world.AssertClean();
     }
@@ -198,23 +205,23 @@ public sealed class HostTests
     [InlineData("standby", false)]
     [InlineData("read-only", false)]
     [InlineData("prefer-standby", false)]
-    public async Task Servers_go_to_hosts_of_the_role_that_is_asked_for(string attrs, bool primary)
+    public async Task Servers_go_to_hosts_of_the_role_that_is_asked_for(string attrs, bool expectsPrimary)
     {
-        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var secondHost);
         SetRole(world.Database, isStandby: true);
-        SetRole(other, isStandby: false);
+        SetRole(secondHost, isStandby: false);
         world.OccupyServers(4);
 
-        Assert.Equal(primary ? (0, 4) : (4, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal(expectsPrimary ? (0, 4) : (4, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
     public async Task Without_a_standby_prefer_standby_takes_the_primary()
     {
-        await using var world = Start($"{TwoHosts} target_session_attrs=prefer-standby", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs=prefer-standby", out var secondHost);
         SetRole(world.Database, isStandby: false);
-        other.StopListening();
+        secondHost.StopListening();
 
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
@@ -223,9 +230,9 @@ public sealed class HostTests
     [Fact]
     public async Task A_promotion_moves_the_servers_and_fails_no_waiting_client()
     {
-        await using var world = Start($"{TwoHosts} target_session_attrs=read-write", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs=read-write", out var secondHost);
         SetRole(world.Database, isStandby: false);
-        SetRole(other, isStandby: true);
+        SetRole(secondHost, isStandby: true);
         var client = world.Login();
         Assert.Equal("1", client.Execute("echo 1").Row);
         world.Database.Stop();
@@ -234,10 +241,10 @@ public sealed class HostTests
         world.AdvanceSeconds(2);
         Assert.Equal(0, client.ResponseCount);
 
-        SetRole(other, isStandby: false);
+        SetRole(secondHost, isStandby: false);
         world.AdvanceSeconds(5);
         Assert.Equal("2", client.ReadResponse().Row);
-        Assert.Single(other.Backends);
+        Assert.Single(secondHost.Backends);
         world.AssertClean();
     }
 
@@ -246,9 +253,9 @@ public sealed class HostTests
     [InlineData("prefer-standby")]
     public async Task A_host_that_says_it_was_promoted_is_no_longer_used_as_a_standby(string attrs)
     {
-        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var secondHost);
         SetRole(world.Database, isStandby: true);
-        SetRole(other, isStandby: true);
+        SetRole(secondHost, isStandby: true);
         world.OccupyServers(4);
         SetRole(world.Database, isStandby: false);
         foreach (var backend in world.Database.Backends.ToArray())
@@ -259,23 +266,23 @@ public sealed class HostTests
         Assert.Empty(world.Database.Backends);
 
         world.OccupyServers(4);
-        Assert.Equal((0, 4), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((0, 4), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
     public async Task Draining_a_host_on_the_console_empties_it()
     {
-        await using var world = Start(TwoHosts, out var other);
+        await using var world = Start(TwoHosts, out var secondHost);
         world.OccupyServers(8);
         Targets(world).TrySetAdmin("10.0.0.2", AdminState.Drain, null);
         world.AdvanceSeconds(1);
-        Assert.Equal((4, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((4, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
 
         Targets(world).TrySetAdmin("10.0.0.2", AdminState.Ready, null);
         world.OccupyServers(8);
         world.AdvanceSeconds(10);
-        Assert.Equal((4, 4), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((4, 4), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
@@ -285,7 +292,7 @@ public sealed class HostTests
     [InlineData("host=10.0.0.1,10.0.0.2")]
     public async Task Servers_belong_to_their_host_after_a_reload_that_changes_its_check(string entry)
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s", out var secondHost);
         world.OccupyServers(8);
         Assert.Null(
             world.Reload(new WorldOptions { Databases = $"app = {entry}", Settings = "default_pool_size = 8" })
@@ -294,15 +301,15 @@ public sealed class HostTests
 
         Targets(world).TrySetAdmin("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(1);
-        Assert.Empty(other.Backends);
+        Assert.Empty(secondHost.Backends);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_host_that_is_down_stays_down_after_a_reload_until_its_new_check_passes()
     {
-        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=2", out var other);
-        other.StopListening();
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=2", out var secondHost);
+        secondHost.StopListening();
         world.AdvanceSeconds(3);
         world.Reload(
             new WorldOptions
@@ -313,7 +320,7 @@ public sealed class HostTests
         );
         Assert.Equal([true, false], Targets(world).Members.Select(target => target.IsUp));
 
-        other.Start();
+        secondHost.Start();
         world.AdvanceSeconds(2);
         Assert.Equal([true, true], Targets(world).Members.Select(target => target.IsUp));
         world.AssertClean();
@@ -322,21 +329,26 @@ public sealed class HostTests
     private static TargetSet Targets(World world) =>
         world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
-    private static World Start(string entry, out ScriptedDatabase other, bool second = true, string settings = "")
+    private static World Start(
+        string entry,
+        out ScriptedDatabase secondHost,
+        bool isSecondListening = true,
+        string settings = ""
+    )
     {
         var world = World.Start(
             new WorldOptions { Databases = $"app = {entry}", Settings = $"default_pool_size = 8\n{settings}" }
         );
-        other = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
-        if (!second)
-            other.StopListening();
+        secondHost = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        if (!isSecondListening)
+            secondHost.StopListening();
         world.Run();
         return world;
     }
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyDefault] = "off";
+        database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
     }
 }

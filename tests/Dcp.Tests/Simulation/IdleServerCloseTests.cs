@@ -10,12 +10,12 @@ namespace Dcp.Tests.Simulation;
 [WholeRequests("Only a request that has arrived whole is retried.")]
 public sealed class IdleServerCloseTests
 {
-    private static readonly ErrorFields s_timeout = ErrorFields.Fatal(
+    private static readonly ErrorFields s_idleTimeoutError = ErrorFields.Fatal(
         "57P05",
         "terminating connection due to idle-session timeout"
     );
 
-    private static readonly ErrorFields s_restart = ErrorFields.Fatal(
+    private static readonly ErrorFields s_shutdownError = ErrorFields.Fatal(
         SqlState.AdminShutdown,
         "terminating connection due to administrator command"
     );
@@ -35,30 +35,33 @@ public sealed class IdleServerCloseTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task A_request_that_races_with_a_server_s_close_runs_on_another(string end, string settings)
+    public async Task A_request_that_races_with_a_server_s_close_runs_on_another(string closeKind, string settings)
     {
         await using var world = World.Start($"{settings}\ndefault_pool_size = 1");
         var client = LoginWithIdleServer(world);
-        CloseServersDuring(world, end, () => client.SendQuery("echo simple"));
+        CloseServersDuring(world, closeKind, () => client.SendQuery("echo simple"));
         Assert.Equal("simple", client.ReadResponse().Row);
         Assert.Equal(["echo simple"], world.Database.GetExecuted("echo simple"));
         client.Terminate();
         world.Run();
 
         client = LoginWithIdleServer(world);
-        CloseServersDuring(world, end, () => client.SendExtended("echo $1", "extended"));
+        CloseServersDuring(world, closeKind, () => client.SendExtended("echo $1", "extended"));
         Assert.Equal("extended", client.ReadResponse().Row);
         Assert.Equal(2, CountRetries(world));
         world.AssertClean();
     }
 
-    /// <summary>A backend that stands still after its response to dcp's Sync, and has not read the request.</summary>
+    /// <summary>The backend responds to dcp's Sync and then stalls without reading the request.</summary>
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public async Task After_a_sign_of_life_only_the_idle_timeout_moves_a_request(bool isTimeout, bool comesAtOnce)
+    public async Task After_the_liveness_probe_s_response_only_an_idle_timeout_allows_a_retry(
+        bool isTimeout,
+        bool comesAtOnce
+    )
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
@@ -70,10 +73,10 @@ public sealed class IdleServerCloseTests
         backend.SendUnsolicited(connection => BackendMessages.WriteReadyForQuery(connection, TransactionStatus.Idle));
         if (!comesAtOnce)
             world.Run();
-        backend.Kill(isTimeout ? s_timeout : s_restart);
+        backend.Kill(isTimeout ? s_idleTimeoutError : s_shutdownError);
         world.AdvanceSeconds(1);
 
-        Assert.Equal(isTimeout ? null : SqlState.AdminShutdown, client.Fatal?.SqlState);
+        Assert.Equal(isTimeout ? null : SqlState.AdminShutdown, client.FatalError?.SqlState);
         Assert.Equal(isTimeout ? ["echo late"] : [], world.Database.GetExecuted("echo late"));
         if (isTimeout)
             Assert.Equal("late", client.ReadResponse().Row);
@@ -122,18 +125,18 @@ public sealed class IdleServerCloseTests
         world.AssertClean();
     }
 
-    /// <summary>The request has begun: the same words may mean that half of it was done.</summary>
+    /// <summary>Once the request has begun, the same error may mean that it ran in part.</summary>
     [Theory]
     [InlineData("die", "57P01")]
     [InlineData("crash", "08007")]
-    public async Task A_request_that_a_server_has_begun_is_not_retried(string sql, string state)
+    public async Task A_request_that_a_server_has_begun_is_not_retried(string sql, string sqlState)
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
         client.SendQuery(sql);
         world.Run();
 
-        Assert.Equal(state, client.Fatal?.SqlState ?? client.ReadResponse().SqlState);
+        Assert.Equal(sqlState, client.FatalError?.SqlState ?? client.ReadResponse().SqlState);
         Assert.Single(world.Database.GetExecuted(sql));
         Assert.Equal(0, CountRetries(world));
         world.AssertClean();
@@ -141,7 +144,7 @@ public sealed class IdleServerCloseTests
 
     /// <summary>A connection that breaks may have taken the response with it.</summary>
     [Fact]
-    public async Task A_connection_that_breaks_proves_nothing()
+    public async Task A_request_on_a_broken_connection_is_not_retried()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
@@ -176,9 +179,11 @@ public sealed class IdleServerCloseTests
         world.AssertClean();
     }
 
-    /// <summary>The next request has conditions of its own: this one may have done something before it fails.</summary>
+    /// <summary>
+    /// Retry eligibility is decided per request: the second one may have had effects before it fails.
+    /// </summary>
     [Fact]
-    public async Task A_cancelled_request_that_waits_for_another_server_says_nothing_about_the_next_one()
+    public async Task A_cancelled_retry_does_not_make_the_next_request_retryable()
     {
         await using var world = World.Start("retry_serialization = 3\ndefault_pool_size = 1");
         var client = LoginWithIdleServer(world);
@@ -206,7 +211,9 @@ public sealed class IdleServerCloseTests
         world.AssertClean();
     }
 
-    /// <summary>The check keeps dcp's probe from sharing the request's round trip.</summary>
+    /// <summary>
+    /// The liveness check is avoided where possible: it keeps dcp's probe from sharing the request's round trip.
+    /// </summary>
     [Theory]
     [InlineData(30, false)]
     [InlineData(300, true)]
@@ -236,16 +243,16 @@ public sealed class IdleServerCloseTests
         var client = LoginWithIdleServer(world);
         CloseServersDuring(world, nameof(ServerCloseKind.Timeout), () => client.SendQuery("echo lost"));
 
-        Assert.Equal("57P05", client.Fatal?.SqlState);
+        Assert.Equal("57P05", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
-    /// <summary>A client whose pool has one server, that has been idle for a while.</summary>
+    /// <summary>Logs in a client whose pool has one server, which has been idle for a while.</summary>
     private static SimClient LoginWithIdleServer(World world)
     {
-        var before = world.Login();
-        before.Execute("echo before");
-        before.Terminate();
+        var warmupClient = world.Login();
+        warmupClient.Execute("echo before");
+        warmupClient.Terminate();
         world.Run();
         var client = world.Login();
         world.AdvanceSeconds(1);
@@ -253,20 +260,20 @@ public sealed class IdleServerCloseTests
         return client;
     }
 
-    /// <summary>The servers end when the request is on its way, and before they have read it.</summary>
-    private static void CloseServersDuring(World world, string end, Action send)
+    /// <summary>Closes the servers after the request is sent and before they read it.</summary>
+    private static void CloseServersDuring(World world, string closeKind, Action send)
     {
-        world.Database.Stall(end == nameof(ServerCloseKind.Silent));
+        world.Database.Stall(closeKind == nameof(ServerCloseKind.Silent));
         send();
-        if (end == nameof(ServerCloseKind.Silent))
+        if (closeKind == nameof(ServerCloseKind.Silent))
             world.Run();
         foreach (var backend in world.Database.Backends.ToArray())
         {
             backend.HasStoppedReading = true;
-            if (end == nameof(ServerCloseKind.Silent))
+            if (closeKind == nameof(ServerCloseKind.Silent))
                 backend.SendUnsolicited(connection => connection.ShutdownOutput());
             else
-                backend.Kill(end == nameof(ServerCloseKind.Timeout) ? s_timeout : s_restart);
+                backend.Kill(closeKind == nameof(ServerCloseKind.Timeout) ? s_idleTimeoutError : s_shutdownError);
         }
 
         world.Database.Stall(false);

@@ -61,9 +61,9 @@ public sealed class KeepAliveTests
     public async Task A_wrong_password_is_not_tried_twice()
     {
         await using var world = World.Start();
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidPassword, "wrong password");
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.InvalidPassword, "wrong password");
 
-        Assert.NotNull(world.BeginLogin().Fatal);
+        Assert.NotNull(world.BeginLogin().FatalError);
 
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();

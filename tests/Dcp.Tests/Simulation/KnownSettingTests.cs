@@ -8,7 +8,7 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class KnownSettingTests
 {
-    private const string List = "pg_catalog.pg_settings";
+    private const string PgSettingsView = "pg_catalog.pg_settings";
 
     [Fact]
     public async Task A_set_by_itself_needs_no_probe()
@@ -33,7 +33,7 @@ public sealed class KnownSettingTests
         other.Execute("set search_path to mine");
         other.Execute("set app.n1 to 1");
 
-        Assert.Equal(1, world.Pool().InUse);
+        Assert.Equal(1, world.PoolStats().InUse);
         Assert.Equal("1", client.Execute("show app.one").Row);
         world.AssertClean();
     }
@@ -57,7 +57,7 @@ public sealed class KnownSettingTests
             ("search_path", before),
             ("statement_timeout", other.Execute("show statement_timeout").Row)
         );
-        Assert.DoesNotContain(world.Database.Executed, line => line.Contains(List, StringComparison.Ordinal));
+        Assert.DoesNotContain(world.Database.Executed, line => line.Contains(PgSettingsView, StringComparison.Ordinal));
         world.AssertClean();
     }
 
@@ -161,9 +161,14 @@ public sealed class KnownSettingTests
     }
 
     private static void AssertProbeCount(World world, int times) =>
-        Assert.Equal(times, world.Database.Executed.Count(line => line.Contains(List, StringComparison.Ordinal)));
+        Assert.Equal(
+            times,
+            world.Database.Executed.Count(line => line.Contains(PgSettingsView, StringComparison.Ordinal))
+        );
 
-    /// <summary>The client has these on every server; another client has none of them.</summary>
+    /// <summary>
+    /// Asserts that the client has these settings on every server, and that the other client is unaffected.
+    /// </summary>
     private static void AssertTracked(
         World world,
         SimClient client,
@@ -171,14 +176,14 @@ public sealed class KnownSettingTests
         params (string Name, string Value)[] settings
     )
     {
-        var others = settings.Select(setting => other.Execute($"show {setting.Name}").Row).ToArray();
+        var otherClientValues = settings.Select(setting => other.Execute($"show {setting.Name}").Row).ToArray();
         other.Execute("begin");
         foreach (var (name, value) in settings)
             Assert.Equal(value, client.Execute($"show {name}").Row);
         other.Execute("commit");
         client.Execute("begin");
         for (var i = 0; i < settings.Length; i++)
-            Assert.Equal(others[i], other.Execute($"show {settings[i].Name}").Row);
+            Assert.Equal(otherClientValues[i], other.Execute($"show {settings[i].Name}").Row);
         client.Execute("commit");
         Assert.True(world.Database.LoginCount <= 2);
     }

@@ -13,20 +13,20 @@ public sealed class LagTests
     public async Task A_standby_that_is_too_far_behind_gets_no_clients_until_it_has_caught_up()
     {
         await using var world = Start("prefer-standby", out var standby);
-        Use(world);
+        ReopenServers(world);
         Assert.Equal((1, 5), CountServers(world, standby));
-        SetWalPosition(world, 200);
+        SetPrimaryWalPosition(world, 200);
         world.AdvanceSeconds(0.9);
         Assert.Equal(0, world.Log.Count("too far behind"));
         world.AdvanceSeconds(0.4);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is too far behind the primary: lag 1."));
-        Use(world);
+        ReopenServers(world);
         Assert.Equal((5, 1), CountServers(world, standby));
 
         standby.Schema.Wal = new WalPosition(true, 200, 1);
         world.AdvanceSeconds(1);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 has caught up"));
-        Use(world);
+        ReopenServers(world);
         Assert.Equal((1, 5), CountServers(world, standby));
         world.AssertClean();
     }
@@ -35,8 +35,8 @@ public sealed class LagTests
     public async Task Clients_wait_while_every_standby_is_too_far_behind()
     {
         await using var world = Start("standby", out var standby);
-        Use(world);
-        SetWalPosition(world, 200);
+        ReopenServers(world);
+        SetPrimaryWalPosition(world, 200);
         world.AdvanceSeconds(2);
         var client = world.Login();
         client.SendQuery("echo in");
@@ -67,7 +67,7 @@ public sealed class LagTests
     }
 
     [Fact]
-    public async Task A_standby_that_does_not_answer_is_behind_from_then_on()
+    public async Task An_unresponsive_standby_counts_as_lagging()
     {
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
@@ -115,8 +115,8 @@ public sealed class LagTests
     {
         await using var world = Start("prefer-standby", out var standby);
         standby.Schema.Wal = null;
-        Use(world);
-        Use(world);
+        ReopenServers(world);
+        ReopenServers(world);
         Assert.Equal((5, 0), CountServers(world, standby));
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 does not report its WAL position"));
         world.AssertClean();
@@ -126,9 +126,9 @@ public sealed class LagTests
     public async Task The_first_client_after_a_pause_gets_no_standby_that_has_fallen_behind_meanwhile()
     {
         await using var world = Start("prefer-standby", out var standby);
-        Use(world);
+        ReopenServers(world);
         world.AdvanceSeconds(10);
-        SetWalPosition(world, 200);
+        SetPrimaryWalPosition(world, 200);
         var client = world.BeginLogin();
         world.AdvanceSeconds(1.5);
         Assert.Equal("in", client.Execute("echo in").Row);
@@ -137,11 +137,11 @@ public sealed class LagTests
         world.AssertClean();
     }
 
-    private static void SetWalPosition(World world, ulong position) =>
+    private static void SetPrimaryWalPosition(World world, ulong position) =>
         world.Database.Schema.Wal = new WalPosition(false, position, 1);
 
-    /// <summary>Runs four clients at once. The pool has no servers before.</summary>
-    private static void Use(World world)
+    /// <summary>Closes all servers, then runs four clients at once.</summary>
+    private static void ReopenServers(World world)
     {
         foreach (var pool in world.Pools.All)
             pool.CloseAll("the test wants new ones");
@@ -173,8 +173,8 @@ public sealed class LagTests
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyDefault] = "off";
+        database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
         database.Schema.Wal = new WalPosition(isStandby, 100, 1);
     }
 }

@@ -3,12 +3,12 @@ using Dcp.Server.Pools;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// A client keeps its server between a write and lastval, but only where applications have asked for it.
+/// A client keeps its server between a write and lastval, but only after applications have been seen to call lastval.
 /// </summary>
 public sealed class LastValueTests
 {
-    private const string Write = "update orders 0",
-        Read = "values lastval() 0 1 1";
+    private const string WriteSql = "update orders 0",
+        LastvalSql = "values lastval() 0 1 1";
 
     [Fact]
     public async Task No_server_is_retained_or_reset_until_a_client_has_used_lastval()
@@ -16,7 +16,7 @@ public sealed class LastValueTests
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
 
-        Assert.False(IsServerRetained(world, one, Write, two));
+        Assert.False(IsServerRetained(world, one, WriteSql, two));
         Assert.Empty(world.Database.GetExecuted("DISCARD"));
         world.AssertClean();
     }
@@ -30,13 +30,13 @@ public sealed class LastValueTests
         var (one, two) = (TeachLastvalUse(world, reads), world.Login());
         for (var round = 0; round < 100; round++)
         {
-            one.Execute(Write);
+            one.Execute(WriteSql);
             two.SendQuery("show TimeZone");
             one.Execute("show DateStyle");
             for (var read = 0; read < reads; read++)
             {
                 Assert.Equal(0, two.ResponseCount);
-                one.Execute(Read);
+                one.Execute(LastvalSql);
             }
 
             Assert.Equal("UTC", two.ReadResponse().Row);
@@ -46,14 +46,14 @@ public sealed class LastValueTests
     }
 
     [Fact]
-    public async Task Another_write_keeps_its_server_only_once()
+    public async Task A_write_that_no_lastval_follows_retains_its_server_only_once()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (TeachLastvalUse(world), world.Login());
 
         Assert.True(IsServerRetained(world, one, "update visits 0", two));
         Assert.False(IsServerRetained(world, one, "update visits 0", two));
-        Assert.True(IsServerRetained(world, one, Write, two));
+        Assert.True(IsServerRetained(world, one, WriteSql, two));
         world.AssertClean();
     }
 
@@ -62,11 +62,11 @@ public sealed class LastValueTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (TeachLastvalUse(world), world.Login());
-        one.Execute(Write);
+        one.Execute(WriteSql);
         two.SendQuery("show TimeZone");
         for (var i = 0; i < 100 && two.ResponseCount == 0; i++)
         {
-            one.Execute(Write);
+            one.Execute(WriteSql);
             world.AdvanceSeconds(0.01);
         }
 
@@ -79,7 +79,7 @@ public sealed class LastValueTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var one = TeachLastvalUse(world);
-        one.Execute(Write);
+        one.Execute(WriteSql);
         world.Database.Backends[0].Kill(null);
         world.Run();
 
@@ -92,22 +92,24 @@ public sealed class LastValueTests
         var client = world.Login();
         for (var round = 0; round < 2; round++)
         {
-            client.Execute(Write);
+            client.Execute(WriteSql);
             for (var read = 0; read < reads; read++)
-                client.Execute(Read);
+                client.Execute(LastvalSql);
         }
 
         return client;
     }
 
-    /// <summary>The other client has to wait after the write, and is answered when the hold is over.</summary>
+    /// <summary>
+    /// Returns whether the other client has to wait after the write, and asserts that it is served when the hold ends.
+    /// </summary>
     private static bool IsServerRetained(World world, SimClient writer, string write, SimClient other)
     {
         writer.Execute(write);
         other.SendQuery("show TimeZone");
         world.Run();
         var isRetained = other.ResponseCount == 0;
-        world.Advance(SequenceReadPredictor.MaxHold);
+        world.Advance(SequenceReadPredictor.MaxHoldTime);
         Assert.Equal("UTC", other.ReadResponse().Row);
         return isRetained;
     }

@@ -12,10 +12,10 @@ public sealed class LimitTests
         var client = world.Login();
         Assert.Equal("young", client.Execute("echo young").Row);
         world.AdvanceSeconds(9);
-        Assert.Single(world.Pool().Servers);
+        Assert.Single(world.PoolStats().Servers);
         world.AdvanceSeconds(2);
 
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
@@ -30,7 +30,7 @@ public sealed class LimitTests
         Assert.Equal("still here", client.Execute("echo still here").Row);
         client.Execute("commit");
 
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         world.AssertClean();
     }
 
@@ -45,7 +45,7 @@ public sealed class LimitTests
 
         Assert.NotEqual(one.ReadResponse().Row, two.ReadResponse().Row);
         world.Run();
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         world.AssertClean();
     }
 
@@ -57,10 +57,10 @@ public sealed class LimitTests
         foreach (var client in clients)
             client.SendQuery("sleep 10");
         world.AdvanceSeconds(99);
-        Assert.Equal(10, world.Pool().Used);
+        Assert.Equal(10, world.PoolStats().Used);
         world.AdvanceSeconds(25);
 
-        Assert.InRange(world.Pool().Used, 6, 9);
+        Assert.InRange(world.PoolStats().Used, 6, 9);
         world.AssertClean();
     }
 
@@ -72,16 +72,16 @@ public sealed class LimitTests
         one.SendQuery("sleep 10");
         two.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
-        Assert.Equal(2, world.Pool().Idle);
+        Assert.Equal(2, world.PoolStats().Idle);
         for (var i = 0; i < 8; i++)
         {
             world.AdvanceSeconds(1);
             one.Execute("echo busy");
         }
 
-        Assert.Single(world.Pool().Servers);
+        Assert.Single(world.PoolStats().Servers);
         world.AdvanceSeconds(6);
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         world.AssertClean();
     }
 
@@ -91,15 +91,15 @@ public sealed class LimitTests
         await using var world = World.Start("min_pool_size = 3\ndefault_pool_size = 5\nserver_idle_timeout = 5");
         var client = world.Login();
         world.AdvanceSeconds(60);
-        Assert.Equal(3, world.Pool().Servers.Count);
+        Assert.Equal(3, world.PoolStats().Servers.Count);
         world.Database.Backends[0].Kill(null);
         world.AdvanceSeconds(1);
-        Assert.Equal(3, world.Pool().Servers.Count);
+        Assert.Equal(3, world.PoolStats().Servers.Count);
 
         client.Terminate();
         world.AdvanceSeconds(60);
 
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         world.AssertClean();
     }
 
@@ -127,16 +127,16 @@ public sealed class LimitTests
         two.SendQuery("sleep 20000");
         three.SendQuery("echo three");
         world.AdvanceSeconds(2.9);
-        Assert.Single(world.Pool().Servers);
+        Assert.Single(world.PoolStats().Servers);
         world.AdvanceSeconds(0.5);
-        Assert.Equal(2, world.Pool().Active);
+        Assert.Equal(2, world.PoolStats().Active);
         world.AdvanceSeconds(10);
         Assert.Equal(2, world.Database.PeakSessions);
         Assert.Equal(0, three.ResponseCount);
         world.AdvanceSeconds(30);
 
         Assert.Equal("three", three.ReadResponse().Row);
-        Assert.Single(world.Pool().Servers);
+        Assert.Single(world.PoolStats().Servers);
         world.AssertClean();
     }
 
@@ -148,7 +148,7 @@ public sealed class LimitTests
         foreach (var alice in alices)
             alice.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
-        Assert.Equal(2, world.Pool("app", "alice").Idle);
+        Assert.Equal(2, world.PoolStats("app", "alice").Idle);
 
         SimClient[] bobs = [world.Login("bob"), world.Login("bob")];
         foreach (var bob in bobs)
@@ -157,7 +157,7 @@ public sealed class LimitTests
 
         Assert.All(bobs, bob => Assert.Equal("slept", bob.ReadResponse().Row));
         Assert.Equal(2, world.Database.PeakSessions);
-        // A database of its own is not concerned.
+        // The limit does not affect another database.
         Assert.Equal("elsewhere", world.Login("alice", "other").Execute("echo elsewhere").Row);
         Assert.Equal(3, world.Database.PeakSessions);
         world.AssertClean();
@@ -211,14 +211,14 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task An_entry_of_0_leaves_a_limit_to_the_setting()
+    public async Task A_per_entry_limit_of_0_falls_back_to_the_global_setting()
     {
         await using var world = World.Start(
             new WorldOptions
             {
                 Settings = "max_db_connections = 1\nmax_user_connections = 1",
                 Databases = "app = host=10.0.0.1 max_db_connections=0",
-                Users = "alice = max_user_connections=0",
+                UserEntries = "alice = max_user_connections=0",
             }
         );
         var (one, two) = (world.Login(), world.Login());
@@ -264,25 +264,25 @@ public sealed class LimitTests
         world.Run();
         alice.SendQuery("echo alice");
         world.AdvanceSeconds(3);
-        Assert.Equal(1, world.Pool("other", "alice").Idle);
+        Assert.Equal(1, world.PoolStats("other", "alice").Idle);
         world.AdvanceSeconds(3);
 
         Assert.Equal("alice", alice.ReadResponse().Row);
-        Assert.Equal(1, world.Pool("other", "alice").Idle);
+        Assert.Equal(1, world.PoolStats("other", "alice").Idle);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("max_db_connections", "bob", "app")]
     [InlineData("max_user_connections", "alice", "other")]
-    public async Task The_log_names_the_limit_for_which_an_idle_server_had_to_go(string limit, string user, string to)
+    public async Task The_log_names_the_limit_that_evicted_an_idle_server(string limit, string user, string database)
     {
         await using var world = World.Start(
             new WorldOptions { Settings = $"{limit} = 1", Databases = "app = host=10.0.0.1\nother = host=10.0.0.1" }
         );
         world.Login("alice", "app").Execute("echo warm");
 
-        Assert.Equal("well", world.Login(user, to).Execute("echo well").Row);
+        Assert.Equal("well", world.Login(user, database).Execute("echo well").Row);
 
         Assert.Contains(world.Log.Lines, line => line.Contains($"evicted for {limit}", StringComparison.Ordinal));
         world.AssertClean();
@@ -293,7 +293,7 @@ public sealed class LimitTests
     {
         await using var world = World.Start("max_client_conn = 2");
         var (one, _, three) = (world.Login(), world.Login(), world.BeginLogin());
-        Assert.Equal(SqlState.TooManyConnections, three.Fatal?.SqlState);
+        Assert.Equal(SqlState.TooManyConnections, three.FatalError?.SqlState);
 
         one.Terminate();
         world.Run();

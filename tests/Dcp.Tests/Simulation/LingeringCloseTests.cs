@@ -10,9 +10,9 @@ public sealed class LingeringCloseTests
     {
         await using var world = World.Start();
         var client = world.BeginLogin();
-        client.SendBytes(LongParse());
+        client.SendBytes(CreateOversizedParseStart());
         world.Run();
-        Assert.Equal("prepared statement is longer than 16 MB", client.Fatal?.Message);
+        Assert.Equal("prepared statement is longer than 16 MB", client.FatalError?.Message);
         for (var i = 0; i < 5; i++)
         {
             client.SendBytes(new byte[100_000]);
@@ -25,11 +25,11 @@ public sealed class LingeringCloseTests
     }
 
     [Fact]
-    public async Task A_client_that_never_pauses_is_cut_after_a_moment()
+    public async Task A_rejected_client_that_never_stops_sending_is_closed_eventually()
     {
         await using var world = World.Start();
         var client = world.BeginLogin();
-        client.SendBytes(LongParse());
+        client.SendBytes(CreateOversizedParseStart());
         for (var i = 0; i < 60 && !client.IsClosed; i++)
         {
             client.SendBytes(new byte[100]);
@@ -39,8 +39,8 @@ public sealed class LingeringCloseTests
         Assert.True(client.IsClosed);
     }
 
-    /// <summary>The beginning of a statement that is longer than dcp keeps any.</summary>
-    private static byte[] LongParse()
+    /// <summary>The first bytes of a Parse that exceeds dcp's size limit for prepared statements.</summary>
+    private static byte[] CreateOversizedParseStart()
     {
         var head = new byte[64];
         head[0] = (byte)'P';

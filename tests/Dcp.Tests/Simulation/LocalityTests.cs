@@ -15,63 +15,63 @@ public sealed class LocalityTests
     [InlineData("region=north", 4, 4)]
     public async Task Servers_are_on_the_nearest_nodes(string locality, int east, int west)
     {
-        await using var world = Start($"{Entry} locality={locality}", out var other);
+        await using var world = Start($"{Entry} locality={locality}", out var westNode);
         world.OccupyServers(8);
         world.AdvanceSeconds(10);
 
-        Assert.Equal((east, west), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((east, west), (world.Database.Backends.Count, westNode.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
     public async Task Farther_nodes_are_only_used_while_no_nearer_one_is_available()
     {
-        await using var world = Start($"{Entry} locality=region=west,zone=b", out var other);
+        await using var world = Start($"{Entry} locality=region=west,zone=b", out var westNode);
         world.OccupyServers(8);
         world.AdvanceSeconds(10);
-        other.Stop();
+        westNode.Stop();
         world.AdvanceSeconds(2);
         world.OccupyServers(8);
-        Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((8, 0), (world.Database.Backends.Count, westNode.Backends.Count));
 
-        other.Start();
+        westNode.Start();
         world.AdvanceSeconds(15);
-        Assert.Equal((0, 8), (world.Database.Backends.Count, other.Backends.Count));
-        var logins = world.Database.LoginCount + other.LoginCount;
+        Assert.Equal((0, 8), (world.Database.Backends.Count, westNode.Backends.Count));
+        var logins = world.Database.LoginCount + westNode.LoginCount;
         world.AdvanceSeconds(30);
-        Assert.Equal(logins, world.Database.LoginCount + other.LoginCount);
+        Assert.Equal(logins, world.Database.LoginCount + westNode.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
     public async Task Each_node_s_locality_is_queried_once()
     {
-        await using var world = Start($"{Entry} locality=region=west", out var other);
+        await using var world = Start($"{Entry} locality=region=west", out var westNode);
         world.OccupyServers(8);
         world.AdvanceSeconds(30);
 
         Assert.InRange(world.Database.GetExecuted("SHOW LOCALITY").Count(), 0, 4);
-        Assert.InRange(other.GetExecuted("SHOW LOCALITY").Count(), 1, 4);
+        Assert.InRange(westNode.GetExecuted("SHOW LOCALITY").Count(), 1, 4);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_locality_query_that_timed_out_is_retried()
     {
-        await using var world = Start($"{Entry} locality=region=west", out var other);
-        other.HangOn = "SHOW LOCALITY";
+        await using var world = Start($"{Entry} locality=region=west", out var westNode);
+        westNode.HangOnText = "SHOW LOCALITY";
         world.Login().Terminate();
         world.Login().Terminate();
         world.AdvanceSeconds(40);
-        other.HangOn = null;
+        westNode.HangOnText = null;
         world.OccupyServers(8);
         world.AdvanceSeconds(10);
 
-        Assert.Equal((0, 8), (world.Database.Backends.Count, other.Backends.Count));
+        Assert.Equal((0, 8), (world.Database.Backends.Count, westNode.Backends.Count));
         world.AssertClean();
     }
 
-    private static World Start(string entry, out ScriptedDatabase other)
+    private static World Start(string entry, out ScriptedDatabase westNode)
     {
         var world = World.Start(
             new WorldOptions
@@ -80,9 +80,9 @@ public sealed class LocalityTests
                 Settings = "default_pool_size = 8\nserver_idle_timeout = 0",
             }
         );
-        other = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
+        westNode = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
         world.Database.Defaults["locality"] = "region=east,zone=a";
-        other.Defaults["locality"] = "region=west,zone=b";
+        westNode.Defaults["locality"] = "region=west,zone=b";
         world.AdvanceSeconds(2);
         return world;
     }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Stores the pooler's log. Any thread.</summary>
+/// <summary>Stores the pooler's log. Thread-safe.</summary>
 internal sealed class LogLines : ILogger
 {
     private readonly List<string> _lines = [];

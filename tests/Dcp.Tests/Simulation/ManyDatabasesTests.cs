@@ -4,10 +4,10 @@ namespace Dcp.Tests.Simulation;
 public sealed class ManyDatabasesTests
 {
     [Fact]
-    public async Task Twenty_times_the_databases_make_no_more_walks_through_all_pools() =>
+    public async Task The_number_of_pool_scans_does_not_grow_with_the_databases() =>
         Assert.Equal(await CountPoolScansAsync(databases: 3), await CountPoolScansAsync(databases: 60));
 
-    /// <summary>From the first login until all databases are given up.</summary>
+    /// <summary>Counts scans of all pools, from the first login until all databases are removed.</summary>
     private static async Task<long> CountPoolScansAsync(int databases)
     {
         await using var world = World.Start(
@@ -29,13 +29,13 @@ public sealed class ManyDatabasesTests
             client.Terminate();
         }
 
-        var catalog = world.Pooler.Host.Registry;
-        Assert.All(catalog.Databases, database => Assert.Same(database, Assert.Single(database.Pools.All).Database));
-        // Most have no server any more, and are no longer looked at when another needs one.
-        Assert.InRange(catalog.GetAccount("alice").ActivePools.VisitCount, 0, 30 * databases);
+        var registry = world.Pooler.Host.Registry;
+        Assert.All(registry.Databases, database => Assert.Same(database, Assert.Single(database.Pools.All).Database));
+        // Most pools have no server left, so they are skipped when another pool needs one.
+        Assert.InRange(registry.GetAccount("alice").ActivePools.VisitCount, 0, 30 * databases);
         world.AdvanceSeconds(80);
-        Assert.Empty(catalog.Databases);
-        Assert.Empty(catalog.GetAccount("alice").ActivePools.GetActive());
+        Assert.Empty(registry.Databases);
+        Assert.Empty(registry.GetAccount("alice").ActivePools.GetActive());
         var scans = world.Pools.EnumerationCount;
         Assert.Empty(world.Pools.All);
         world.AssertClean();

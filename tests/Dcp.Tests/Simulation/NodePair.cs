@@ -7,31 +7,30 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// A CockroachDB of two nodes with an HTTP port each, which say by it whether they are ready, behind a pool of eight
-/// servers.
+/// Two CockroachDB nodes, each with an HTTP readiness endpoint, behind a pool of eight servers.
 /// </summary>
 internal sealed class NodePair : IAsyncDisposable
 {
-    internal const string Ok = "HTTP/1.1 200 OK\r\n\r\n";
-    internal static readonly string Draining = NotReady("node is shutting down");
+    internal const string ReadyResponse = "HTTP/1.1 200 OK\r\n\r\n";
+    internal static readonly string DrainingResponse = NotReadyResponse("node is shutting down");
 
-    internal NodePair(string words, string settings = "", string hosts = "10.0.0.1,10.0.0.2")
+    internal NodePair(string entryOptions, string settings = "", string hosts = "10.0.0.1,10.0.0.2")
     {
         World = World.Start(
             new WorldOptions
             {
-                Databases = $"app = host={hosts} flavor=cockroachdb {words}",
+                Databases = $"app = host={hosts} flavor=cockroachdb {entryOptions}",
                 Settings = "default_pool_size = 8\nserver_idle_timeout = 0\n" + settings,
             }
         );
         Second = new ScriptedDatabase(World.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
-        Serve(0, "10.0.0.1");
-        Serve(1, "10.0.0.2");
+        ServeHealthEndpoint(0, "10.0.0.1");
+        ServeHealthEndpoint(1, "10.0.0.2");
         World.AdvanceSeconds(3);
     }
 
     /// <summary>The response of a node that is not ready, as CockroachDB writes it.</summary>
-    internal static string NotReady(string reason) =>
+    internal static string NotReadyResponse(string reason) =>
         $$"""
             HTTP/1.1 503 Service Unavailable
             Content-Type: application/json
@@ -49,9 +48,9 @@ internal sealed class NodePair : IAsyncDisposable
 
     internal ScriptedDatabase Second { get; }
 
-    internal string[] HealthResponses { get; } = [Ok, Ok];
+    internal string[] HealthResponses { get; } = [ReadyResponse, ReadyResponse];
 
-    internal (int First, int Second) Backends => (World.Database.Backends.Count, Second.Backends.Count);
+    internal (int First, int Second) BackendCounts => (World.Database.Backends.Count, Second.Backends.Count);
 
     internal string GetStatus(int index) => Server.Admin.Shows.TargetsShow.Status(Targets.Members[index]);
 
@@ -66,7 +65,7 @@ internal sealed class NodePair : IAsyncDisposable
 
     public ValueTask DisposeAsync() => World.DisposeAsync();
 
-    private void Serve(int index, string address) =>
+    private void ServeHealthEndpoint(int index, string address) =>
         MemoryPeer.Listen(World.Network, new IPEndPoint(IPAddress.Parse(address), 8080), peer =>
         {
             var request = "";

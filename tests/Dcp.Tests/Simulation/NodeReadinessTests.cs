@@ -7,28 +7,28 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class NodeReadinessTests
 {
-    private const string Ok = NodePair.Ok;
-    private static readonly string s_draining = NodePair.Draining;
+    private const string ReadyResponse = NodePair.ReadyResponse;
+    private static readonly string s_drainingResponse = NodePair.DrainingResponse;
 
     [Fact]
     public async Task A_node_that_is_not_ready_loses_its_new_work_at_once_and_its_servers_as_they_become_free()
     {
         await using NodePair nodes = new("");
         nodes.OccupyServers(8);
-        Assert.Equal((4, 4), nodes.Backends);
+        Assert.Equal((4, 4), nodes.BackendCounts);
         var client = nodes.World.Login();
         Assert.Null(client.Execute("begin").Error);
-        var held = nodes.FindActiveNode();
+        var clientNode = nodes.FindActiveNode();
 
-        nodes.HealthResponses[held] = s_draining;
+        nodes.HealthResponses[clientNode] = s_drainingResponse;
         nodes.World.AdvanceSeconds(1.2);
-        Assert.Equal("DRAIN (UP)", nodes.GetStatus(held));
-        Assert.Equal(held == 0 ? (1, 4) : (4, 1), nodes.Backends);
+        Assert.Equal("DRAIN (UP)", nodes.GetStatus(clientNode));
+        Assert.Equal(clientNode == 0 ? (1, 4) : (4, 1), nodes.BackendCounts);
         Assert.Equal("in", client.Execute("echo in").Row);
         Assert.Null(client.Execute("commit").Error);
-        Assert.Equal(held == 0 ? (0, 4) : (4, 0), nodes.Backends);
+        Assert.Equal(clientNode == 0 ? (0, 4) : (4, 0), nodes.BackendCounts);
         nodes.OccupyServers(8);
-        Assert.Equal(held == 0 ? (0, 8) : (8, 0), nodes.Backends);
+        Assert.Equal(clientNode == 0 ? (0, 8) : (8, 0), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 
@@ -42,11 +42,11 @@ public sealed class NodeReadinessTests
             client.SendQuery("echo here");
         nodes.World.AdvanceSeconds(1);
         Assert.True(nodes.Second.LoginCount > 0);
-        nodes.HealthResponses[1] = s_draining;
+        nodes.HealthResponses[1] = s_drainingResponse;
         nodes.World.AdvanceSeconds(15);
 
         Assert.All(clients, client => Assert.Equal("here", client.ReadResponse().Row));
-        Assert.Equal((6, 0), nodes.Backends);
+        Assert.Equal((6, 0), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 
@@ -54,14 +54,14 @@ public sealed class NodeReadinessTests
     public async Task A_node_that_is_ready_again_gets_its_share_back()
     {
         await using NodePair nodes = new("");
-        nodes.HealthResponses[1] = s_draining;
+        nodes.HealthResponses[1] = s_drainingResponse;
         nodes.World.AdvanceSeconds(1.2);
         nodes.OccupyServers(8);
-        Assert.Equal((8, 0), nodes.Backends);
-        nodes.HealthResponses[1] = Ok;
+        Assert.Equal((8, 0), nodes.BackendCounts);
+        nodes.HealthResponses[1] = ReadyResponse;
         nodes.World.AdvanceSeconds(10);
 
-        Assert.Equal((4, 4), nodes.Backends);
+        Assert.Equal((4, 4), nodes.BackendCounts);
         Assert.Equal("UP", nodes.GetStatus(1));
         Assert.Equal(1, nodes.World.Log.Count("server app/10.0.0.2 is READY by its own report: L7OK 200 OK"));
         nodes.World.AssertClean();
@@ -77,23 +77,23 @@ public sealed class NodeReadinessTests
         SimClient[] clients = [.. Enumerable.Range(0, 90).Select(_ => nodes.World.Login())];
         foreach (var client in clients)
             client.SendQuery("sleep 100");
-        Load(5);
-        nodes.HealthResponses[1] = s_draining;
-        Load(5);
-        Assert.Equal((60, 0), nodes.Backends);
-        nodes.HealthResponses[1] = Ok;
-        Load(10);
+        RunLoad(5);
+        nodes.HealthResponses[1] = s_drainingResponse;
+        RunLoad(5);
+        Assert.Equal((60, 0), nodes.BackendCounts);
+        nodes.HealthResponses[1] = ReadyResponse;
+        RunLoad(10);
 
-        var (one, other) = nodes.Backends;
+        var (one, other) = nodes.BackendCounts;
         Assert.Equal(60, one + other);
         Assert.True(Math.Abs(one - other) < 0.2 * Math.Max(one, other), $"{one} and {other}");
         nodes.World.AdvanceSeconds(1);
         Assert.All(clients, client => Assert.Null(client.ReadResponse().Error));
         nodes.World.AssertClean();
 
-        void Load(double seconds)
+        void RunLoad(double seconds)
         {
-            for (var passed = 0.0; passed < seconds; passed += 0.05)
+            for (var elapsed = 0.0; elapsed < seconds; elapsed += 0.05)
             {
                 nodes.World.AdvanceSeconds(0.05);
                 foreach (var client in clients.Where(client => client.ResponseCount > 0))
@@ -111,15 +111,15 @@ public sealed class NodeReadinessTests
         await using NodePair nodes = new("inter=5s");
         nodes.World.AdvanceSeconds(6);
         nodes.OccupyServers(8);
-        nodes.HealthResponses[1] = s_draining;
+        nodes.HealthResponses[1] = s_drainingResponse;
         nodes.Second.Backends[0].Kill(ErrorFields.Fatal(SqlState.AdminShutdown, "server is shutting down"));
         nodes.World.Run();
-        Assert.Equal((4, 0), nodes.Backends);
+        Assert.Equal((4, 0), nodes.BackendCounts);
         Assert.Equal("DRAIN (UP)", nodes.GetStatus(1));
 
-        nodes.HealthResponses[1] = Ok;
+        nodes.HealthResponses[1] = ReadyResponse;
         nodes.World.AdvanceSeconds(20);
-        Assert.Equal((2, 2), nodes.Backends);
+        Assert.Equal((2, 2), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 
@@ -127,14 +127,14 @@ public sealed class NodeReadinessTests
     public async Task A_node_that_rejects_a_login_because_it_drains_does_not_affect_the_client()
     {
         await using NodePair nodes = new("");
-        nodes.HealthResponses[0] = nodes.HealthResponses[1] = Ok;
-        nodes.Second.Rejection = ErrorFields.Fatal(
+        nodes.HealthResponses[0] = nodes.HealthResponses[1] = ReadyResponse;
+        nodes.Second.LoginError = ErrorFields.Fatal(
             SqlState.AdminShutdown,
             "server is not accepting clients, try another node"
         );
         nodes.OccupyServers(8);
 
-        Assert.Equal((8, 0), nodes.Backends);
+        Assert.Equal((8, 0), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 
@@ -146,18 +146,18 @@ public sealed class NodeReadinessTests
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
         Assert.Null(client.Execute("begin").Error);
-        var held = nodes.FindActiveNode();
+        var clientNode = nodes.FindActiveNode();
         client.SendQuery("sleep 60000");
         nodes.World.Run();
         if (drains)
-            nodes.HealthResponses[held] = s_draining;
+            nodes.HealthResponses[clientNode] = s_drainingResponse;
         nodes.World.AdvanceSeconds(1.2);
         var canceller = nodes.World.Cancel(client);
         nodes.World.Run();
 
         Assert.True(canceller.IsClosed);
-        var first = (held == 0) != drains;
-        Assert.Equal(first ? (1, 0) : (0, 1), (nodes.World.Database.Cancels, nodes.Second.Cancels));
+        var expectsFirstNode = (clientNode == 0) != drains;
+        Assert.Equal(expectsFirstNode ? (1, 0) : (0, 1), (nodes.World.Database.CancelCount, nodes.Second.CancelCount));
         client.Terminate();
         nodes.World.AssertClean();
     }
@@ -177,14 +177,14 @@ public sealed class NodeReadinessTests
         nodes.OccupyServers(8);
         var client = nodes.World.Login();
         Assert.Null(client.Execute("begin").Error);
-        var held = nodes.FindActiveNode();
+        var clientNode = nodes.FindActiveNode();
         client.SendQuery("sleep 600000");
-        nodes.HealthResponses[held] = reason is null
+        nodes.HealthResponses[clientNode] = reason is null
             ? "HTTP/1.1 503 Service Unavailable\r\n\r\n"
-            : NodePair.NotReady(reason);
+            : NodePair.NotReadyResponse(reason);
         nodes.World.AdvanceSeconds(3);
 
-        Assert.Equal("DOWN", nodes.GetStatus(held));
+        Assert.Equal("DOWN", nodes.GetStatus(clientNode));
         Assert.Equal(SqlState.TransactionResolutionUnknown, client.ReadResponse().SqlState);
         Assert.Contains(nodes.World.Log.Lines, line => line.Contains(expectedText, StringComparison.Ordinal));
         nodes.World.AssertClean();
@@ -195,20 +195,20 @@ public sealed class NodeReadinessTests
     /// them.
     /// </summary>
     [Fact]
-    public async Task A_node_that_takes_no_clients_is_leaving_if_it_was_ready_and_down_while_it_starts()
+    public async Task Not_accepting_clients_means_draining_for_a_ready_node_and_down_for_a_starting_one()
     {
         await using NodePair nodes = new("fall=2");
-        nodes.HealthResponses[1] = NodePair.NotReady("node is not accepting SQL clients");
+        nodes.HealthResponses[1] = NodePair.NotReadyResponse("node is not accepting SQL clients");
         nodes.World.AdvanceSeconds(5);
         Assert.Equal("DRAIN (UP)", nodes.GetStatus(1));
 
         nodes.HealthResponses[1] = "";
         nodes.World.AdvanceSeconds(10);
         Assert.Equal("DRAIN (DOWN)", nodes.GetStatus(1));
-        nodes.HealthResponses[1] = NodePair.NotReady("node is not accepting SQL clients");
+        nodes.HealthResponses[1] = NodePair.NotReadyResponse("node is not accepting SQL clients");
         nodes.World.AdvanceSeconds(10);
         Assert.Equal("DRAIN (DOWN)", nodes.GetStatus(1));
-        nodes.HealthResponses[1] = Ok;
+        nodes.HealthResponses[1] = ReadyResponse;
         nodes.World.AdvanceSeconds(10);
         Assert.Equal("UP", nodes.GetStatus(1));
         nodes.World.AssertClean();
@@ -218,22 +218,22 @@ public sealed class NodeReadinessTests
     [Theory]
     [InlineData("check=off")]
     [InlineData("")]
-    public async Task The_only_address_is_never_treated_as_draining(string words)
+    public async Task The_only_address_is_never_treated_as_draining(string entryOptions)
     {
-        await using NodePair nodes = new(words, hosts: "10.0.0.1");
+        await using NodePair nodes = new(entryOptions, hosts: "10.0.0.1");
         nodes.OccupyServers(4);
-        nodes.HealthResponses[0] = s_draining;
+        nodes.HealthResponses[0] = s_drainingResponse;
         nodes.World.Database.Backends[0].Kill(ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection"));
         nodes.World.AdvanceSeconds(3);
 
-        Assert.Equal((3, 0), nodes.Backends);
+        Assert.Equal((3, 0), nodes.BackendCounts);
         nodes.OccupyServers(8);
-        Assert.Equal((8, 0), nodes.Backends);
+        Assert.Equal((8, 0), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 
     [Fact]
-    public async Task A_secure_node_that_sends_a_plain_check_elsewhere_is_not_ready()
+    public async Task A_node_that_redirects_the_HTTP_check_is_down()
     {
         await using NodePair nodes = new("fall=1");
         nodes.HealthResponses[1] = "HTTP/1.1 307 Temporary Redirect\r\n\r\n";
@@ -249,13 +249,13 @@ public sealed class NodeReadinessTests
         await using NodePair nodes = new("server_lifetime=1000s server_lifetime_jitter=50%");
         nodes.OccupyServers(8);
         nodes.World.AdvanceSeconds(499);
-        Assert.Equal((4, 4), nodes.Backends);
+        Assert.Equal((4, 4), nodes.BackendCounts);
         nodes.World.AdvanceSeconds(250);
-        var middle = nodes.Backends.First + nodes.Backends.Second;
+        var serversHalfway = nodes.BackendCounts.First + nodes.BackendCounts.Second;
         nodes.World.AdvanceSeconds(1000);
 
-        Assert.InRange(middle, 1, 7);
-        Assert.Equal((0, 0), nodes.Backends);
+        Assert.InRange(serversHalfway, 1, 7);
+        Assert.Equal((0, 0), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 }

@@ -10,7 +10,7 @@ public sealed class OutageTests
 {
     private const string UnreachableError = "database \"app\" is not reachable: 10.0.0.1:5432: Connection refused";
 
-    private static readonly (string, string) s_psql = ("application_name", "psql");
+    private static readonly (string, string) s_psqlParameter = ("application_name", "psql");
 
     [Fact]
     public async Task Applications_wait_for_a_database_that_starts_later_than_dcp()
@@ -19,7 +19,7 @@ public sealed class OutageTests
         world.Database.Stop();
         var client = world.BeginLogin();
         world.AdvanceSeconds(50);
-        Assert.False(client.IsClosed || client.IsReady);
+        Assert.False(client.IsClosed || client.IsLoggedIn);
 
         world.Database.Start();
         world.AdvanceSeconds(1);
@@ -34,12 +34,12 @@ public sealed class OutageTests
         world.Database.Stop();
         for (var i = 0; i < 3; i++)
         {
-            var client = world.BeginLogin(parameters: s_psql);
+            var client = world.BeginLogin(parameters: s_psqlParameter);
             world.AdvanceSeconds(0.5 + i);
-            Assert.Null(client.Fatal?.Detail);
+            Assert.Null(client.FatalError?.Detail);
             Assert.Equal(
                 (SqlState.ConnectionFailure, UnreachableError),
-                (client.Fatal?.SqlState, client.Fatal?.Message)
+                (client.FatalError?.SqlState, client.FatalError?.Message)
             );
             Assert.True(client.IsClosed);
         }
@@ -56,20 +56,23 @@ public sealed class OutageTests
     public async Task A_database_that_is_away_for_seconds_fails_no_new_client()
     {
         await using var world = World.Start();
-        var served = world.Login();
+        var connectedClient = world.Login();
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        var (baseline, other) = (world.BeginLogin(), world.BeginLogin(parameters: [s_psql, ("search_path", "other")]));
-        baseline.SendQuery("echo usual");
-        served.SendQuery("echo served");
+        var (defaultClient, other) = (
+            world.BeginLogin(),
+            world.BeginLogin(parameters: [s_psqlParameter, ("search_path", "other")])
+        );
+        defaultClient.SendQuery("echo usual");
+        connectedClient.SendQuery("echo served");
         world.AdvanceSeconds(40);
-        Assert.False(other.IsReady);
-        Assert.False(baseline.IsClosed || other.IsClosed || served.IsClosed);
+        Assert.False(other.IsLoggedIn);
+        Assert.False(defaultClient.IsClosed || other.IsClosed || connectedClient.IsClosed);
 
         world.Database.Start();
         world.AdvanceSeconds(1);
-        Assert.True(other.IsReady);
-        Assert.Equal(("usual", "served"), (baseline.ReadResponse().Row, served.ReadResponse().Row));
+        Assert.True(other.IsLoggedIn);
+        Assert.Equal(("usual", "served"), (defaultClient.ReadResponse().Row, connectedClient.ReadResponse().Row));
         world.AssertClean();
     }
 
@@ -77,18 +80,21 @@ public sealed class OutageTests
     public async Task An_outage_longer_than_client_login_timeout_is_reported_to_new_clients_only()
     {
         await using var world = World.Start("client_login_timeout = 20\nquery_wait_timeout = 50");
-        var served = world.Login();
+        var connectedClient = world.Login();
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        served.SendQuery("echo served");
+        connectedClient.SendQuery("echo served");
         world.AdvanceSeconds(40);
         var late = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal(UnreachableError, late.Fatal?.Message);
-        Assert.False(served.IsClosed);
+        Assert.Equal(UnreachableError, late.FatalError?.Message);
+        Assert.False(connectedClient.IsClosed);
 
         world.AdvanceSeconds(10);
-        Assert.Equal(("query_wait_timeout", UnreachableError), (served.Fatal?.Message, served.Fatal?.Detail));
+        Assert.Equal(
+            ("query_wait_timeout", UnreachableError),
+            (connectedClient.FatalError?.Message, connectedClient.FatalError?.Detail)
+        );
         world.Database.Start();
         var first = world.BeginLogin();
         world.AdvanceSeconds(1);
@@ -117,7 +123,7 @@ public sealed class OutageTests
 
         var late = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal(UnreachableError, late.Fatal?.Message);
+        Assert.Equal(UnreachableError, late.FatalError?.Message);
         world.Database.Start();
         world.AdvanceSeconds(5);
         Assert.Equal("early", early.ReadResponse().Row);
@@ -131,20 +137,20 @@ public sealed class OutageTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1,10.0.0.2 target_session_attrs=read-write" }
         );
-        world.Database.Defaults[TargetRole.InHotStandby] = "on";
-        world.Database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        var client = world.BeginLogin(parameters: s_psql);
+        world.Database.Defaults[TargetRole.HotStandbyParameter] = "on";
+        world.Database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        var client = world.BeginLogin(parameters: s_psqlParameter);
         world.AdvanceSeconds(30);
-        Assert.False(client.IsClosed || client.IsReady);
+        Assert.False(client.IsClosed || client.IsLoggedIn);
 
-        world.Database.Defaults[TargetRole.InHotStandby] = "off";
+        world.Database.Defaults[TargetRole.HotStandbyParameter] = "off";
         world.AdvanceSeconds(2);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task An_entry_whose_checks_fail_is_not_reachable_because_another_one_with_its_address_is()
+    public async Task A_failing_entry_stays_unreachable_although_another_at_its_address_works()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -153,26 +159,29 @@ public sealed class OutageTests
                     "app = host=10.0.0.1\nother = host=10.0.0.1 check=query check_user=bob check_query=pid inter=1s",
             }
         );
-        world.Database.HangOn = "pid";
+        world.Database.HangOnText = "pid";
         world.AdvanceSeconds(10);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal((1, 0), (world.Log.Count("\"other\" is not reachable"), world.Log.Count("is reachable again")));
 
-        world.Database.HangOn = null;
+        world.Database.HangOnText = null;
         world.AdvanceSeconds(10);
         Assert.Equal(1, world.Log.Count("\"other\" is reachable again"));
     }
 
     [Fact]
-    public async Task Another_address_in_the_file_is_tried_as_if_new()
+    public async Task A_changed_address_counts_as_never_reached()
     {
         await using var world = World.Start();
         world.Login().Terminate();
         Assert.Null(world.Reload(new WorldOptions { Databases = "app = host=10.0.0.1 port=5999" }));
 
-        var client = world.BeginLogin(parameters: s_psql);
+        var client = world.BeginLogin(parameters: s_psqlParameter);
         world.AdvanceSeconds(0.5);
-        Assert.Equal("database \"app\" is not reachable: 10.0.0.1:5999: Connection refused", client.Fatal?.Message);
+        Assert.Equal(
+            "database \"app\" is not reachable: 10.0.0.1:5999: Connection refused",
+            client.FatalError?.Message
+        );
         world.AssertClean();
     }
 }

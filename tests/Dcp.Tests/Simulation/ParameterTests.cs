@@ -2,7 +2,7 @@ using Dcp.Server.Config;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Session parameters follow their client from server to server, and no other.</summary>
+/// <summary>Session parameters move with their client from server to server, and never reach another client.</summary>
 public sealed class ParameterTests
 {
     [Fact]
@@ -29,20 +29,20 @@ public sealed class ParameterTests
     [Theory]
     [InlineData("transaction", 200)]
     [InlineData("session", 0)]
-    public async Task Clients_see_parameters_of_the_pooler_as_with_PgBouncer(string mode, int statements)
+    public async Task Clients_see_parameters_of_the_pooler_as_with_PgBouncer(string mode, int maxPrepared)
     {
-        await using var world = World.Start($"pool_mode = {mode}\nmax_prepared_statements = {statements}");
+        await using var world = World.Start($"pool_mode = {mode}\nmax_prepared_statements = {maxPrepared}");
         foreach (var client in (SimClient[])[world.Login(), world.Login("alice", "app", ("application_name", "one"))])
         {
             Assert.Equal(PgBouncerVersion.Number, client.Parameters["pgbouncer.version"]);
             Assert.Equal(mode, client.Parameters["pgbouncer.pool_mode"]);
-            Assert.Equal($"{statements}", client.Parameters["pgbouncer.max_prepared_statements"]);
+            Assert.Equal($"{maxPrepared}", client.Parameters["pgbouncer.max_prepared_statements"]);
         }
 
         world.AssertClean();
     }
 
-    /// <summary>They are no settings: nothing is set on a server for them.</summary>
+    /// <summary>The pgbouncer.* parameters are not real settings, so dcp never sets them on a server.</summary>
     [Fact]
     public async Task Parameters_of_a_PgBouncer_behind_dcp_do_not_reach_clients()
     {
@@ -65,7 +65,7 @@ public sealed class ParameterTests
     [Theory]
     [InlineData("extra_float_digits", "mine")]
     [InlineData("extra_float_digits, search_path", "\"$user\", public")]
-    public async Task With_a_list_of_ignored_parameters_those_that_PostgreSQL_reports_are_taken(
+    public async Task Reported_parameters_are_accepted_unless_they_are_listed_as_ignored(
         string ignored,
         string searchPath
     )
@@ -74,7 +74,7 @@ public sealed class ParameterTests
         var client = world.Login("alice", "app", ("search_path", "mine"), ("extra_float_digits", "3"));
 
         Assert.Equal(searchPath, client.Execute("show search_path").Row);
-        Assert.Equal("08P01", world.BeginLogin("alice", "app", ("statement_timeout", "1")).Fatal?.SqlState);
+        Assert.Equal("08P01", world.BeginLogin("alice", "app", ("statement_timeout", "1")).FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -113,7 +113,7 @@ public sealed class ParameterTests
     }
 
     [Fact]
-    public async Task A_name_of_an_earlier_client_is_not_given_to_a_later_one()
+    public async Task A_client_does_not_inherit_an_earlier_client_s_application_name()
     {
         await using var world = World.Start();
         world.Login("alice", "app", ("application_name", "first"), ("TimeZone", "Europe/Berlin"));
@@ -150,7 +150,7 @@ public sealed class ParameterTests
         await using var world = World.Start();
         var client = world.BeginLogin("alice", "app", (name, value));
 
-        Assert.Equal(sqlState, client.Fatal?.SqlState);
+        Assert.Equal(sqlState, client.FatalError?.SqlState);
         Assert.True(client.IsClosed);
         Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
@@ -208,7 +208,7 @@ public sealed class ParameterTests
 
     [Theory]
     [InlineData("DateStyle", "German", "German")]
-    // A client has already encoded and escaped its request by these.
+    // The client has already encoded and escaped its request according to these two settings.
     [InlineData("client_encoding", "LATIN1", "UTF8")]
     [InlineData("standard_conforming_strings", "off", "on")]
     public async Task A_connected_client_follows_a_new_default_unless_its_text_depends_on_it(

@@ -14,17 +14,17 @@ public sealed class PeerGroupTests
     public async Task A_cancel_request_reaches_its_client_through_any_pod(int protocol, int seed)
     {
         await using Pods pods = new(seed: seed);
-        pods.StartListed(1, 2, 3);
-        var bystander = Sleep(pods, 2);
+        pods.StartInDns(1, 2, 3);
+        var bystander = StartSleepingClient(pods, 2);
         foreach (
-            var (homePod, entryPod) in pods.Listed!.SelectMany(
-                _ => pods.Listed!,
+            var (homePod, entryPod) in pods.PodsInDns!.SelectMany(
+                _ => pods.PodsInDns!,
                 (homePod, entryPod) => (homePod, entryPod)
             )
         )
         {
             var client = pods.ConnectingTo(homePod).Connect();
-            client.Protocol = protocol;
+            client.ProtocolVersion = protocol;
             client.LogIn("alice", "app", World.Password);
             pods.World.Run();
             client.SendQuery("sleep 600000");
@@ -32,7 +32,7 @@ public sealed class PeerGroupTests
             AssertCanceled(pods, client, entryPod);
         }
 
-        Assert.Equal((0, 9), (bystander.ResponseCount, pods.World.Database.Cancels));
+        Assert.Equal((0, 9), (bystander.ResponseCount, pods.World.Database.CancelCount));
         Assert.Equal(0, pods.World.Log.Count("internal error"));
     }
 
@@ -40,8 +40,8 @@ public sealed class PeerGroupTests
     public async Task A_wrong_secret_cancels_nothing()
     {
         await using Pods pods = new();
-        pods.StartListed(1, 2);
-        var client = Sleep(pods, 1);
+        pods.StartInDns(1, 2);
+        var client = StartSleepingClient(pods, 1);
         var secret = client.CancelKey.ToArray();
         secret[0]++;
 
@@ -59,22 +59,22 @@ public sealed class PeerGroupTests
     public async Task A_pod_that_has_started_since_the_last_poll_is_asked_too()
     {
         await using Pods pods = new();
-        pods.StartListed(1);
+        pods.StartInDns(1);
         pods.World.AdvanceSeconds(1);
-        pods.StartListed(2);
+        pods.StartInDns(2);
 
         Assert.Empty(pods[1].Host.PeerGroup!.OtherPeers);
-        AssertCanceled(pods, Sleep(pods, 2), entryPod: 1);
+        AssertCanceled(pods, StartSleepingClient(pods, 2), entryPod: 1);
     }
 
     [Fact]
     public async Task A_pod_that_shuts_down_is_reached_after_DNS_has_dropped_it()
     {
         await using Pods pods = new();
-        pods.StartListed(1, 2);
-        var client = Sleep(pods, 2);
+        pods.StartInDns(1, 2);
+        var client = StartSleepingClient(pods, 2);
         pods[2].Shutdown(ShutdownMode.WaitForServers);
-        pods.Listed = [1];
+        pods.PodsInDns = [1];
         pods.World.AdvanceSeconds(30);
 
         Assert.Null(pods.ConnectingTo(2).TryConnect());
@@ -86,22 +86,22 @@ public sealed class PeerGroupTests
     {
         await using Pods pods = new();
         pods.World.Network.Blackhole(new IPEndPoint(Pods.GetAddress(9), 6433));
-        pods.Listed = [9];
-        pods.StartListed(1, 2);
-        pods.Listed = null;
+        pods.PodsInDns = [9];
+        pods.StartInDns(1, 2);
+        pods.PodsInDns = null;
         pods.World.AdvanceSeconds(100);
 
-        AssertCanceled(pods, Sleep(pods, 2), entryPod: 1);
+        AssertCanceled(pods, StartSleepingClient(pods, 2), entryPod: 1);
     }
 
     [Fact]
     public async Task A_pod_with_another_key_is_rejected_and_logged_once()
     {
         await using Pods pods = new();
-        pods.Listed = [2];
-        pods.StartListed(1);
+        pods.PodsInDns = [2];
+        pods.StartInDns(1);
         pods.Start(2, key: 'b');
-        var client = Sleep(pods, 1);
+        var client = StartSleepingClient(pods, 1);
 
         pods.ConnectingTo(2).Cancel(client);
         pods.ConnectingTo(2).Cancel(client);
@@ -115,14 +115,14 @@ public sealed class PeerGroupTests
     public async Task A_recorded_request_shows_no_key_and_cannot_be_sent_again()
     {
         await using Pods pods = new();
-        pods.Listed = [9];
-        pods.StartListed(1);
+        pods.PodsInDns = [9];
+        pods.StartInDns(1);
         pods.Start(2);
-        var client = Sleep(pods, 2);
+        var client = StartSleepingClient(pods, 2);
         IPEndPoint homePod = new(Pods.GetAddress(2), 6433);
-        var first = MemoryPeer.Connect(pods.World.Network, homePod);
+        var originalConnection = MemoryPeer.Connect(pods.World.Network, homePod);
         pods.World.Run();
-        var greeting = first.ReadBuffered(first.Available);
+        var greeting = originalConnection.ReadBuffered(originalConnection.Available);
         MemoryPeer? recorder = null;
         MemoryPeer.Listen(pods.World.Network, new IPEndPoint(Pods.GetAddress(9), 6433), peer =>
             (recorder = peer).Write(greeting)
@@ -135,8 +135,8 @@ public sealed class PeerGroupTests
         pods.World.Run();
         Assert.Equal((-1, 0), (request.AsSpan().IndexOf(client.CancelKey.Span), client.ResponseCount));
 
-        // On the connection that it was made for, it works.
-        first.Write(request);
+        // The request works on the connection whose greeting it answers.
+        originalConnection.Write(request);
         pods.World.Run();
         Assert.Equal(SqlState.QueryCanceled, client.ReadResponse().SqlState);
     }
@@ -149,7 +149,7 @@ public sealed class PeerGroupTests
         pods.Start(2);
         Assert.Equal("peer_dns_name does not list this dcp yet", pods[1].Host.NotReadyReason);
 
-        pods.Listed = [1];
+        pods.PodsInDns = [1];
         pods.World.AdvanceSeconds(3);
         Assert.Equal((true, false), (pods[1].Host.NotReadyReason is null, pods[2].Host.NotReadyReason is null));
         pods.World.AdvanceSeconds(28);
@@ -161,18 +161,18 @@ public sealed class PeerGroupTests
     {
         await using Pods pods = new("max_host_connections = 6\npeer_divide_limit = 1");
         var database = pods.World.Database;
-        pods.StartListed(1);
+        pods.StartInDns(1);
         pods.ConnectingTo(1).OccupyServers(8);
         Assert.Equal(6, database.Backends.Count);
 
-        pods.StartListed(2, 3);
+        pods.StartInDns(2, 3);
         pods.World.AdvanceSeconds(3);
         Assert.Equal(2, database.Backends.Count);
         foreach (var pod in (int[])[1, 1, 1, 1, 2, 2, 2])
-            Sleep(pods, pod);
+            StartSleepingClient(pods, pod);
         Assert.Equal(4, database.Backends.Count);
 
-        pods.Listed = [1, 2];
+        pods.PodsInDns = [1, 2];
         pods.World.AdvanceSeconds(3);
         Assert.Equal(6, database.Backends.Count);
     }
@@ -201,7 +201,7 @@ public sealed class PeerGroupTests
         );
     }
 
-    private static SimClient Sleep(Pods pods, int pod)
+    private static SimClient StartSleepingClient(Pods pods, int pod)
     {
         var client = pods.ConnectingTo(pod).Login();
         client.SendQuery("sleep 600000");

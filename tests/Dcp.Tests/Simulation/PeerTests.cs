@@ -3,11 +3,11 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Cancel keys say whose they are, and requests for others are passed on.</summary>
+/// <summary>Cancel keys contain their peer's id, and cancel requests for other peers are forwarded.</summary>
 public sealed class PeerTests
 {
     [Fact]
-    public async Task A_key_holds_the_peer_and_is_known_with_any_number_of_hops_left()
+    public async Task A_cancel_key_contains_the_peer_id_and_matches_with_any_hop_count()
     {
         await using var world = World.Start("peer_id = 515");
         var client = world.Login();
@@ -35,7 +35,7 @@ public sealed class PeerTests
     public async Task A_request_for_a_peer_s_client_is_passed_on_while_it_has_hops_left(byte hops, bool isPassedOn)
     {
         await using var world = World.Start(
-            new WorldOptions { Settings = "peer_id = 1", Users = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
+            new WorldOptions { Settings = "peer_id = 1", UserEntries = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
         );
         var client = world.Login();
         client.SendQuery("sleep 60000");

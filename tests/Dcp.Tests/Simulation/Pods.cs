@@ -14,20 +14,20 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
     private readonly TempFolder _folder = new();
     private readonly Dictionary<int, Pooler> _poolers = [];
 
-    /// <summary>Has the network, the database and the log. Its own pooler is no peer.</summary>
+    /// <summary>The shared network, database and log. The world's own pooler is not one of the peers.</summary>
     internal World World { get; } = World.Start(new WorldOptions { Reactors = 2, Seed = seed });
 
     /// <summary>The numbers of the pods that DNS lists; null while DNS fails.</summary>
-    internal int[]? Listed { get; set; } = [];
+    internal int[]? PodsInDns { get; set; } = [];
 
     internal Pooler this[int pod] => _poolers[pod];
 
     internal static IPAddress GetAddress(int pod) => IPAddress.Parse($"10.0.1.{pod}");
 
-    /// <summary>Starts these pods, and lists them.</summary>
-    internal void StartListed(params int[] pods)
+    /// <summary>Starts these pods, and adds them to DNS.</summary>
+    internal void StartInDns(params int[] pods)
     {
-        Listed = [.. Listed!, .. pods];
+        PodsInDns = [.. PodsInDns!, .. pods];
         foreach (var pod in pods)
             Start(pod);
     }
@@ -53,14 +53,14 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
         Assert.Empty(problems);
         var pooler = _poolers[pod] = new Pooler(config!, World.Network, World.Log);
         pooler.Peers.Lookup = _ =>
-            Listed is null
+            PodsInDns is null
                 ? Task.FromException<IPAddress[]>(new SocketException((int)SocketError.TryAgain))
-                : Task.FromResult(Array.ConvertAll(Listed, GetAddress));
+                : Task.FromResult(Array.ConvertAll(PodsInDns, GetAddress));
         Assert.True(pooler.StartAsync().IsCompletedSuccessfully);
         World.Run();
     }
 
-    /// <summary>The world, whose next clients connect to this pod.</summary>
+    /// <summary>Directs new clients to this pod, and returns the world.</summary>
     internal World ConnectingTo(int pod)
     {
         World.PoolerEndPoint = new IPEndPoint(GetAddress(pod), 6432);

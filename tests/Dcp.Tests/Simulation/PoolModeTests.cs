@@ -56,7 +56,7 @@ public sealed class PoolModeTests
         });
         other.SendQuery("echo other");
         world.Run();
-        Assert.Equal(["half"], one.Current.Rows);
+        Assert.Equal(["half"], one.PartialResponse.Rows);
         Assert.Equal(0, other.ResponseCount);
 
         one.Send(FrontendMessages.WriteSync);
@@ -128,7 +128,7 @@ public sealed class PoolModeTests
         one.SendQuery("begin");
         world.Run();
 
-        Assert.Equal("0A000", one.Fatal?.SqlState);
+        Assert.Equal("0A000", one.FatalError?.SqlState);
         Assert.True(one.IsClosed);
         Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
@@ -143,7 +143,7 @@ public sealed class PoolModeTests
             {
                 Settings = "default_pool_size = 1",
                 Databases = "app = host=10.0.0.1 pool_mode=session\nother = host=10.0.0.1",
-                Users = "bob = pool_mode=statement",
+                UserEntries = "bob = pool_mode=statement",
             }
         );
         var alice = world.Login();
@@ -152,8 +152,8 @@ public sealed class PoolModeTests
         bob.SendQuery("begin");
         world.Run();
 
-        Assert.Equal(1, world.Pool().Active);
-        Assert.Equal("0A000", bob.Fatal?.SqlState);
+        Assert.Equal(1, world.PoolStats().Active);
+        Assert.Equal("0A000", bob.FatalError?.SqlState);
         world.AssertClean();
     }
 }

@@ -13,19 +13,19 @@ public sealed class PreparedSimulationTests
     public async Task Clients_cannot_tell_the_pooler_from_the_database(int seed)
     {
         System.Random random = new(seed);
-        // In a failed transaction a server takes no statement that it does not have, so there is but one server then,
-        // which has them all.
-        var transactions = seed % 2 == 0;
+        // A server cannot prepare a missing statement in a failed transaction, so runs with transactions use one server
+        // that keeps all statements.
+        var usesTransactions = seed % 2 == 0;
         await using var world = World.Start(
             new WorldOptions
             {
                 Settings =
-                    $"default_pool_size = {(transactions ? 1 : random.Next(1, 3))}\nmax_prepared_statements = {(transactions ? 100 : random.Next(1, 6))}",
+                    $"default_pool_size = {(usesTransactions ? 1 : random.Next(1, 3))}\nmax_prepared_statements = {(usesTransactions ? 100 : random.Next(1, 6))}",
                 Seed = seed,
                 PipeCapacity = random.Next(200, 8000),
             }
         );
-        var twins = Enumerable.Range(0, 4).Select(_ => CreateTwin(world, random, transactions)).ToArray();
+        var twins = Enumerable.Range(0, 4).Select(_ => CreateTwin(world, random, usesTransactions)).ToArray();
         for (var i = 0; i < 80; i++)
         {
             twins[random.Next(twins.Length)].SendRandomRequest();
@@ -34,19 +34,19 @@ public sealed class PreparedSimulationTests
         }
 
         foreach (var twin in twins)
-            twin.End();
+            twin.SendRollback();
         world.Run();
 
         foreach (var twin in twins)
         {
             Assert.True(
                 twin.HasAllResponses,
-                $"{twin.Pooled.ResponseCount} answers, {twin.Direct.ResponseCount} directly; {twin.Pooled.Fatal}"
+                $"{twin.Pooled.ResponseCount} answers, {twin.Direct.ResponseCount} directly; {twin.Pooled.FatalError}"
             );
-            Assert.True(twin.Direct.Transcript!.SequenceEqual(twin.Pooled.Transcript!), Difference(twin));
+            Assert.True(twin.Direct.Transcript!.SequenceEqual(twin.Pooled.Transcript!), DescribeDifference(twin));
         }
 
-        foreach (var server in world.Pool().Servers)
+        foreach (var server in world.PoolStats().Servers)
         {
             var backend = world.Database.Backends.Single(backend => backend.ProcessId == server.ProcessId);
             Assert.Equal(backend.Statements.Count(), server.Statements.Count);
@@ -56,14 +56,14 @@ public sealed class PreparedSimulationTests
         world.AssertClean();
     }
 
-    private static PreparedTwin CreateTwin(World world, System.Random random, bool transactions)
+    private static PreparedTwin CreateTwin(World world, System.Random random, bool usesTransactions)
     {
-        PreparedTwin twin = new(random, transactions, world.Login(), world.LoginDirectly());
+        PreparedTwin twin = new(random, usesTransactions, world.Login(), world.LoginDirectly());
         (twin.Pooled.Transcript, twin.Direct.Transcript) = ([], []);
         return twin;
     }
 
-    private static string Difference(PreparedTwin twin)
+    private static string DescribeDifference(PreparedTwin twin)
     {
         var (direct, pooled) = (twin.Direct.Transcript!, twin.Pooled.Transcript!);
         var position = 0;

@@ -6,24 +6,24 @@ namespace Dcp.Tests.Simulation;
 
 public sealed class PreparedStatementTests
 {
-    private const int Size = 8 * 1024 * 1024;
+    private const int LargeTextLength = 8 * 1024 * 1024;
 
     [Theory]
     [InlineData("follow", 2)]
     [InlineData("ignore", 1)]
     public async Task Two_clients_share_one_statement_that_is_parsed_for_each_unless_state_is_ignored(
-        string state,
+        string stateMode,
         int parses
     )
     {
-        await using var world = World.Start($"default_pool_size = 1\ntransaction_state = {state}");
+        await using var world = World.Start($"default_pool_size = 1\ntransaction_state = {stateMode}");
         var (one, other) = (world.Login(), world.Login());
 
         Assert.Equal("hello you", Execute(world, one, "mine", "echo hello $1", "you").Row);
         Assert.Equal("hello me", Execute(world, other, "theirs", "echo hello $1", "me").Row);
         Assert.Equal("hello again", Execute(world, one, "mine", null, "again").Row);
 
-        Assert.Equal(parses, world.Database.Parses);
+        Assert.Equal(parses, world.Database.ParseCount);
         Assert.Equal(["PGBOUNCER_1"], world.Database.Backends.Single().Statements);
         world.AssertClean();
     }
@@ -40,10 +40,10 @@ public sealed class PreparedStatementTests
         early.Execute("commit");
 
         Execute(world, early, "mine", null);
-        Assert.Equal(2, world.Database.Parses);
+        Assert.Equal(2, world.Database.ParseCount);
         foreach (var client in (SimClient[])[late, early, late, early])
             Assert.Equal("same", Execute(world, client, "mine", null).Row);
-        Assert.Equal(3, world.Database.Parses);
+        Assert.Equal(3, world.Database.ParseCount);
         holder.Execute("commit");
         world.AssertClean();
     }
@@ -55,7 +55,7 @@ public sealed class PreparedStatementTests
         var (client, other) = (world.Login(), world.Login());
         Execute(world, client, "mine", "echo hello $1", "you");
         other.Execute("begin");
-        Assert.Equal(1, world.Pool().Active);
+        Assert.Equal(1, world.PoolStats().Active);
 
         Assert.Equal("tT", Describe(world, client, "mine"));
         Assert.Equal("hello there", Execute(world, client, "mine", null, "there").Row);
@@ -91,16 +91,16 @@ public sealed class PreparedStatementTests
     [InlineData("flavor=cockroachdb check=off")]
     [InlineData("")]
     [WholeRequests("Only a request that has arrived whole is retried.")]
-    public async Task A_statement_that_the_server_has_dropped_is_prepared_again(string words)
+    public async Task A_statement_that_the_server_has_dropped_is_prepared_again(string entryOptions)
     {
         await using var world = World.Start(
-            new WorldOptions { Databases = $"app = host=10.0.0.1 {words}", Settings = "default_pool_size = 1" }
+            new WorldOptions { Databases = $"app = host=10.0.0.1 {entryOptions}", Settings = "default_pool_size = 1" }
         );
         world.Database.BecomeCockroach();
         var client = world.Login();
         Execute(world, client, "mine", "echo hello $1", "you");
         world.Database.Backends.Single().DropStatements();
-        if (words.Length == 0)
+        if (entryOptions.Length == 0)
         {
             Assert.Equal(
                 "ERROR 26000: prepared statement \"mine\" does not exist",
@@ -109,7 +109,7 @@ public sealed class PreparedStatementTests
         }
 
         Assert.Equal("hello again", Execute(world, client, "mine", null, "again").Row);
-        Assert.Equal(2, world.Database.Parses);
+        Assert.Equal(2, world.Database.ParseCount);
         Assert.Equal(SqlState.InvalidStatementName, Execute(world, client, "nobodys", null).SqlState);
         client.Execute("begin");
         Assert.Equal("hello inside", Execute(world, client, "mine", null, "inside").Row);
@@ -121,7 +121,7 @@ public sealed class PreparedStatementTests
     }
 
     [Fact]
-    public async Task A_name_in_use_and_an_unknown_one_are_errors_of_the_server()
+    public async Task Duplicate_and_unknown_names_fail_with_the_server_s_errors()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
@@ -146,7 +146,7 @@ public sealed class PreparedStatementTests
     }
 
     [Fact]
-    public async Task The_name_that_servers_have_is_no_way_to_another_clients_statement()
+    public async Task A_server_side_name_gives_no_access_to_another_client_s_statement()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
@@ -159,7 +159,7 @@ public sealed class PreparedStatementTests
         Assert.Null(client.ReadResponse().Error);
 
         Assert.Equal("theirs", Execute(world, other, "theirs", null).Row);
-        Assert.Equal(1, world.Database.Parses);
+        Assert.Equal(1, world.Database.ParseCount);
         world.AssertClean();
     }
 
@@ -238,20 +238,20 @@ public sealed class PreparedStatementTests
     {
         await using var world = World.Start("default_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
-        var text = new string('s', Size);
+        var text = new string('s', LargeTextLength);
         Assert.Equal(text, Execute(world, client, "long", $"echo {text}").Row);
         other.Execute("begin");
         Assert.Equal(text, Execute(world, client, "long", null).Row);
         Execute(world, client, "short", "echo $1", "x");
 
         world.Database.Stall(true);
-        Send(client, "short", null, new string('v', Size));
+        Send(client, "short", null, new string('v', LargeTextLength));
         world.AdvanceSeconds(1);
-        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount), 1, 16);
+        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount), 1, 16);
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal(Size, client.ReadResponse().Row.Length);
+        Assert.Equal(LargeTextLength, client.ReadResponse().Row.Length);
         other.Execute("commit");
         world.AssertClean();
     }
@@ -261,13 +261,13 @@ public sealed class PreparedStatementTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
-        var filler = new string('s', Size);
+        var filler = new string('s', LargeTextLength);
         for (var i = 0; i < 8; i++)
             Assert.Null(Execute(world, client, $"name{i}", $"echo {i}{filler}").Error);
         Send(client, "one too many", $"echo 8{filler}");
         world.Run();
 
-        Assert.Contains("exceed 64 MB", client.Fatal!.Message, StringComparison.Ordinal);
+        Assert.Contains("exceed 64 MB", client.FatalError!.Message, StringComparison.Ordinal);
         world.AssertClean();
     }
 
@@ -283,7 +283,7 @@ public sealed class PreparedStatementTests
 
         var counters = world.Pools.All.Single().CountersByReactor[0];
         Assert.Equal((2, 2, 3), (counters.ClientParses, counters.ServerParses, counters.Binds));
-        Assert.Equal(1, world.Pool().Servers.Single().Statements.Count);
+        Assert.Equal(1, world.PoolStats().Servers.Single().Statements.Count);
         world.AssertClean();
     }
 
@@ -325,12 +325,12 @@ public sealed class PreparedStatementTests
         FrontendMessages.WriteExecute(request, ""u8);
         FrontendMessages.WriteSync(request);
 
-        for (var cut = 1; cut < request.WrittenCount; cut++)
+        for (var splitOffset = 1; splitOffset < request.WrittenCount; splitOffset++)
         {
             client.Execute("begin");
-            client.SendBytes(request.WrittenSpan[..cut]);
+            client.SendBytes(request.WrittenSpan[..splitOffset]);
             world.Run();
-            client.SendBytes(request.WrittenSpan[cut..]);
+            client.SendBytes(request.WrittenSpan[splitOffset..]);
             world.Run();
             Assert.Equal("hello you", client.ReadResponse().Row);
             client.Execute("commit");
@@ -367,7 +367,7 @@ public sealed class PreparedStatementTests
         Assert.Null(client.ReadResponse().Error);
     }
 
-    /// <summary>The types of the messages that answer, without ReadyForQuery.</summary>
+    /// <summary>Describes a statement, and returns the response's message types without ReadyForQuery.</summary>
     private static string Describe(World world, SimClient client, string name)
     {
         client.Transcript = [];

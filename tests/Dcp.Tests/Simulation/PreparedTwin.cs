@@ -5,11 +5,11 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Two clients that send the same, one to the pooler and one to the database, and must receive the same. What they
-/// say is random.
+/// Two clients that send the same random requests, one to the pooler and one to the database, and must receive the same
+/// responses.
 /// </summary>
-/// <param name="transactions">They say <c>begin</c>, too; otherwise <c>deallocate all</c>.</param>
-internal sealed class PreparedTwin(System.Random random, bool transactions, SimClient pooled, SimClient direct)
+/// <param name="usesTransactions">Whether the requests include <c>begin</c>, rather than <c>deallocate all</c>.</param>
+internal sealed class PreparedTwin(System.Random random, bool usesTransactions, SimClient pooled, SimClient direct)
 {
     private static readonly string[] s_names = ["a", "b", "c", new string('n', 80)];
 
@@ -30,31 +30,32 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
     private readonly string[] _texts =
     [
         .. s_texts,
-        .. transactions ? ["begin"] : (string[])["deallocate all", "discard all"],
+        .. usesTransactions ? ["begin"] : (string[])["deallocate all", "discard all"],
     ];
 
     private bool _hasUnnamedStatement;
-    private int _expected;
+    private int _expectedResponses;
 
     internal SimClient Pooled { get; } = pooled;
 
     internal SimClient Direct { get; } = direct;
 
-    internal bool HasAllResponses => Pooled.ResponseCount == _expected && Direct.ResponseCount == _expected;
+    internal bool HasAllResponses =>
+        Pooled.ResponseCount == _expectedResponses && Direct.ResponseCount == _expectedResponses;
 
     internal List<string> SentMessages { get; } = [];
 
-    /// <summary>Both say one thing more, in pieces of the same size or not.</summary>
+    /// <summary>Sends one random request on both connections, in pieces of random size.</summary>
     internal void SendRandomRequest()
     {
         ArrayBufferWriter<byte> output = new();
         switch (random.Next(12))
         {
             case 0 or 1:
-                Query(output, Text);
+                WriteQuery(output, NextSql);
                 break;
             case 2:
-                Query(
+                WriteQuery(
                     output,
                     random.Next(3) == 0 ? $"echo before;{NextReferencingSql};{NextReferencingSql}" : NextReferencingSql
                 );
@@ -62,11 +63,11 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
             case 3:
                 RecordSent($"P '' {s_texts[1]}; S");
                 FrontendMessages.WriteParse(output, "", s_texts[1]);
-                Sync(output);
+                WriteSync(output);
                 _hasUnnamedStatement = true;
                 break;
             default:
-                Batch(output);
+                WriteRandomBatch(output);
                 break;
         }
 
@@ -74,21 +75,21 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
         Send(Pooled, output.WrittenSpan);
     }
 
-    /// <summary>Out of any transaction.</summary>
-    internal void End()
+    /// <summary>Ends any open transaction on both connections.</summary>
+    internal void SendRollback()
     {
         ArrayBufferWriter<byte> output = new();
-        Query(output, "rollback");
+        WriteQuery(output, "rollback");
         Send(Direct, output.WrittenSpan);
         Send(Pooled, output.WrittenSpan);
     }
 
-    private string Text => _texts[random.Next(_texts.Length)];
+    private string NextSql => _texts[random.Next(_texts.Length)];
 
     /// <summary>A SQL statement that uses a protocol-level prepared statement.</summary>
     private string NextReferencingSql => $"execute {s_names[random.Next(3)]}";
 
-    private void Batch(ArrayBufferWriter<byte> output)
+    private void WriteRandomBatch(ArrayBufferWriter<byte> output)
     {
         var hasUnnamed = _hasUnnamedStatement;
         for (var i = random.Next(1, 9); i > 0; i--)
@@ -104,7 +105,8 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
                         name = "";
                     if (name.Length == 0)
                         (hasUnnamed, _hasUnnamedStatement) = (true, false);
-                    var text = name == "user" || (name.Length == 0 && random.Next(5) == 0) ? NextReferencingSql : Text;
+                    var text =
+                        name == "user" || (name.Length == 0 && random.Next(5) == 0) ? NextReferencingSql : NextSql;
                     RecordSent($"P '{name}' {text}");
                     FrontendMessages.WriteParse(output, name, text);
                     break;
@@ -134,22 +136,22 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
             }
         }
 
-        Sync(output);
+        WriteSync(output);
     }
 
-    private void Query(ArrayBufferWriter<byte> output, string text)
+    private void WriteQuery(ArrayBufferWriter<byte> output, string text)
     {
         RecordSent($"Q {text}");
         FrontendMessages.WriteQuery(output, text);
         _hasUnnamedStatement = false;
-        _expected++;
+        _expectedResponses++;
     }
 
-    private void Sync(ArrayBufferWriter<byte> output)
+    private void WriteSync(ArrayBufferWriter<byte> output)
     {
         RecordSent("S");
         FrontendMessages.WriteSync(output);
-        _expected++;
+        _expectedResponses++;
     }
 
     private void RecordSent(string description) => SentMessages.Add(description);
@@ -162,7 +164,7 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
             client.SendBytes(bytes[..part]);
             bytes = bytes[part..];
             if (random.Next(3) == 0)
-                client.Run();
+                client.RunWorld();
         }
     }
 }

@@ -9,13 +9,13 @@ namespace Dcp.Tests.Simulation;
 public sealed class ProtocolVersionTests
 {
     private const int Protocol31 = StartupCode.Protocol30 + 1;
-    private const int FarFuture = StartupCode.Protocol30 + 9999;
+    private const int FutureProtocol = StartupCode.Protocol30 + 9999;
 
     [Theory]
     [InlineData(StartupCode.Protocol30, StartupCode.Protocol30, 4)]
     [InlineData(Protocol31, Protocol31, 4)]
     [InlineData(StartupCode.Protocol32, StartupCode.Protocol32, 32)]
-    [InlineData(FarFuture, StartupCode.Protocol32, 32)]
+    [InlineData(FutureProtocol, StartupCode.Protocol32, 32)]
     public async Task A_client_gets_the_version_that_it_asks_for_or_the_newest(
         int requested,
         int negotiated,
@@ -42,25 +42,25 @@ public sealed class ProtocolVersionTests
     }
 
     [Fact]
-    public async Task A_long_key_cancels_as_a_whole_only()
+    public async Task A_long_cancel_key_must_match_in_full()
     {
         await using var world = World.Start();
-        var (client, old) = (Login(world, StartupCode.Protocol32), Login(world, StartupCode.Protocol30));
+        var (client, shortKeyClient) = (Login(world, StartupCode.Protocol32), Login(world, StartupCode.Protocol30));
         client.SendQuery("sleep 60000");
-        old.SendQuery("sleep 60000");
+        shortKeyClient.SendQuery("sleep 60000");
         world.Run();
         var key = client.CancelKey.ToArray();
-        byte[][] wrong = [key[..4], key[..^1], [.. key, 0], [.. key[..^1], (byte)~key[^1]]];
-        foreach (var secret in wrong)
+        byte[][] wrongKeys = [key[..4], key[..^1], [.. key, 0], [.. key[..^1], (byte)~key[^1]]];
+        foreach (var secret in wrongKeys)
             Cancel(world, client.ProcessId, secret);
-        Cancel(world, old.ProcessId, [.. old.CancelKey.Span, 0]);
-        Assert.Equal((0, 0, 0), (client.ResponseCount, old.ResponseCount, world.Database.Cancels));
+        Cancel(world, shortKeyClient.ProcessId, [.. shortKeyClient.CancelKey.Span, 0]);
+        Assert.Equal((0, 0, 0), (client.ResponseCount, shortKeyClient.ResponseCount, world.Database.CancelCount));
 
         Cancel(world, client.ProcessId, key);
         Assert.Equal("57014", client.ReadResponse().SqlState);
-        Assert.Equal(0, old.ResponseCount);
-        Cancel(world, old.ProcessId, old.CancelKey.ToArray());
-        Assert.Equal("57014", old.ReadResponse().SqlState);
+        Assert.Equal(0, shortKeyClient.ResponseCount);
+        Cancel(world, shortKeyClient.ProcessId, shortKeyClient.CancelKey.ToArray());
+        Assert.Equal("57014", shortKeyClient.ReadResponse().SqlState);
         world.AssertClean();
     }
 
@@ -88,7 +88,7 @@ public sealed class ProtocolVersionTests
     public async Task A_long_key_of_a_peer_s_client_is_passed_on_whole_with_one_hop_less()
     {
         await using var world = World.Start(
-            new WorldOptions { Settings = "peer_id = 1", Users = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
+            new WorldOptions { Settings = "peer_id = 1", UserEntries = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
         );
         byte[] secret = [1, 2, 3, 7, .. Enumerable.Repeat((byte)9, 28)];
         Cancel(world, 0x0102_0077, secret);
@@ -101,10 +101,10 @@ public sealed class ProtocolVersionTests
     {
         await using var world = World.Start("auth_type = any\nadmin_users = alice");
         var client = world.Connect();
-        client.Protocol = StartupCode.Protocol32;
+        client.ProtocolVersion = StartupCode.Protocol32;
         client.LogIn("alice", "pgbouncer", "");
         world.Run();
-        Assert.True(client.IsReady, $"not logged in: {client.Fatal}");
+        Assert.True(client.IsLoggedIn, $"not logged in: {client.FatalError}");
         Assert.Equal(32, client.CancelKey.Length);
         client.Terminate();
         world.Run();
@@ -113,10 +113,10 @@ public sealed class ProtocolVersionTests
     private static SimClient Login(World world, int protocol, params (string Name, string Value)[] parameters)
     {
         var client = world.Connect();
-        client.Protocol = protocol;
+        client.ProtocolVersion = protocol;
         client.LogIn("alice", "app", World.Password, parameters);
         world.Run();
-        Assert.True(client.IsReady, $"not logged in: {client.Fatal}");
+        Assert.True(client.IsLoggedIn, $"not logged in: {client.FatalError}");
         return client;
     }
 

@@ -12,10 +12,10 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class ProxiedClientTests : IDisposable
 {
-    private const string Trusted = "accept_proxy_from = 10.0.0.0/24";
+    private const string AcceptProxySetting = "accept_proxy_from = 10.0.0.0/24";
 
-    private static readonly IPEndPoint s_client = new(IPAddress.Parse("203.0.113.7"), 4711);
-    private static readonly IPEndPoint s_pooler = new(IPAddress.Parse("198.51.100.1"), 6432);
+    private static readonly IPEndPoint s_clientEndPoint = new(IPAddress.Parse("203.0.113.7"), 4711);
+    private static readonly IPEndPoint s_poolerEndPoint = new(IPAddress.Parse("198.51.100.1"), 6432);
 
     private readonly TempFolder _folder = new();
 
@@ -28,52 +28,52 @@ public sealed class ProxiedClientTests : IDisposable
     {
         var rules = _folder.Write("hba.conf", "host all all 203.0.113.7/32 trust\nhost all all all reject");
         await using var world = World.Start(
-            $"{Trusted}\nauth_type = hba\nauth_hba_file = {rules}\napplication_name_add_host = 1"
+            $"{AcceptProxySetting}\nauth_type = hba\nauth_hba_file = {rules}\napplication_name_add_host = 1"
         );
-        var client = ConnectWithHeader(world, version, s_client);
+        var client = ConnectWithHeader(world, version, s_clientEndPoint);
 
-        Assert.True(client.IsReady, $"{client.Fatal}");
+        Assert.True(client.IsLoggedIn, $"{client.FatalError}");
         Assert.Equal("app - 203.0.113.7:4711", client.Parameters["application_name"]);
         Assert.Equal(1, world.Log.Count("app/alice@203.0.113.7:4711 login attempt"));
         var other = ConnectWithHeader(world, version, new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1));
-        Assert.Equal("login rejected", other.Fatal?.Message);
+        Assert.Equal("login rejected", other.FatalError?.Message);
         world.AssertClean();
     }
 
     [Fact]
     public async Task Wrong_passwords_slow_down_their_own_sender_and_not_the_others_behind_the_balancer()
     {
-        await using var world = World.Start($"{Trusted}\nauth_type = md5");
+        await using var world = World.Start($"{AcceptProxySetting}\nauth_type = md5");
         for (var i = 0; i < 4; i++)
         {
-            ConnectWithHeader(world, ProxyProtocol.V2, s_client, "wrong");
+            ConnectWithHeader(world, ProxyProtocol.V2, s_clientEndPoint, "wrong");
             world.AdvanceSeconds(1);
         }
 
-        var secondAttempt = ConnectWithHeader(world, ProxyProtocol.V2, s_client, "wrong");
+        var secondAttempt = ConnectWithHeader(world, ProxyProtocol.V2, s_clientEndPoint, "wrong");
         var other = ConnectWithHeader(
             world,
             ProxyProtocol.V2,
             new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1),
             "wrong"
         );
-        Assert.Null(secondAttempt.Fatal);
-        Assert.Equal("28P01", other.Fatal?.SqlState);
+        Assert.Null(secondAttempt.FatalError);
+        Assert.Equal("28P01", other.FatalError?.SqlState);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("PROXY UNKNOWN\r\n")]
     [InlineData("\r\n\r\n\0\r\nQUIT\n\x20\0\0\0")]
-    public async Task A_balancer_that_speaks_for_itself_keeps_its_address(string header)
+    public async Task A_LOCAL_or_UNKNOWN_header_keeps_the_balancer_s_address(string header)
     {
-        await using var world = World.Start(Trusted);
+        await using var world = World.Start(AcceptProxySetting);
         var client = world.Connect();
         client.SendBytes(Encoding.Latin1.GetBytes(header));
         client.LogIn("alice", "app", World.Password);
         world.Run();
 
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         Assert.Equal(1, world.Log.Count("app/alice@10.0.0.9:"));
         world.AssertClean();
     }
@@ -81,9 +81,9 @@ public sealed class ProxiedClientTests : IDisposable
     [Fact]
     public async Task A_header_may_come_byte_by_byte()
     {
-        await using var world = World.Start(Trusted);
+        await using var world = World.Start(AcceptProxySetting);
         var client = world.Connect();
-        foreach (var one in ProxyHeader.Write(ProxyProtocol.V2, s_client, s_pooler))
+        foreach (var one in ProxyHeader.Write(ProxyProtocol.V2, s_clientEndPoint, s_poolerEndPoint))
         {
             client.SendBytes([one]);
             world.Run();
@@ -91,7 +91,7 @@ public sealed class ProxiedClientTests : IDisposable
 
         client.LogIn("alice", "app", World.Password);
         world.Run();
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         Assert.Equal(1, world.Log.Count("app/alice@203.0.113.7:4711 login attempt"));
         world.AssertClean();
     }
@@ -99,11 +99,11 @@ public sealed class ProxiedClientTests : IDisposable
     [Fact]
     public async Task Without_a_header_a_balancer_s_client_is_rejected_and_the_log_reports_why()
     {
-        await using var world = World.Start(Trusted);
+        await using var world = World.Start(AcceptProxySetting);
         var client = world.BeginLogin();
 
-        Assert.Equal("28000", client.Fatal?.SqlState);
-        Assert.Equal("login rejected", client.Fatal?.Message);
+        Assert.Equal("28000", client.FatalError?.SqlState);
+        Assert.Equal("login rejected", client.FatalError?.Message);
         const string reason = "connections from 10.0.0.9 must begin with a PROXY header (accept_proxy_from)";
         Assert.Equal(1, world.Log.Count($"login failed: {reason}"));
         world.AssertClean();
@@ -112,8 +112,8 @@ public sealed class ProxiedClientTests : IDisposable
     [Fact]
     public async Task A_cancel_request_needs_no_header_as_it_has_a_secret_of_its_own()
     {
-        await using var world = World.Start(Trusted);
-        var client = ConnectWithHeader(world, ProxyProtocol.V1, s_client);
+        await using var world = World.Start(AcceptProxySetting);
+        var client = ConnectWithHeader(world, ProxyProtocol.V1, s_clientEndPoint);
         client.SendQuery("sleep 1000");
         world.Run();
         world.Cancel(client);
@@ -132,15 +132,15 @@ public sealed class ProxiedClientTests : IDisposable
         await using var world = World.Start(settings);
         foreach (var version in (ProxyProtocol[])[ProxyProtocol.V1, ProxyProtocol.V2])
         {
-            var client = ConnectWithHeader(world, version, s_client);
+            var client = ConnectWithHeader(world, version, s_clientEndPoint);
             Assert.True(client.IsClosed);
-            Assert.Null(client.Fatal);
+            Assert.Null(client.FatalError);
         }
 
         Assert.Equal(2, world.Log.Count("login failed: PROXY header not allowed from 10.0.0.9 (accept_proxy_from)"));
         Assert.Equal(0, world.Log.Count("203.0.113.7"));
-        Assert.Contains(world.Pooler.Host.Log.Closes.All, entry =>
-            entry is { Reason: "PROXY header not allowed from", Increment: 2 }
+        Assert.Contains(world.Pooler.Host.Log.CloseCounts.All, entry =>
+            entry is { Reason: "PROXY header not allowed from", Count: 2 }
         );
         world.AssertClean();
     }
@@ -150,7 +150,7 @@ public sealed class ProxiedClientTests : IDisposable
     [InlineData("PROXY TCP4 203.0.113.7", "PROXY header is incomplete")]
     public async Task A_broken_header_ends_the_connection(string header, string reason)
     {
-        await using var world = World.Start(Trusted);
+        await using var world = World.Start(AcceptProxySetting);
         var client = world.Connect();
         client.SendBytes(Encoding.Latin1.GetBytes(header));
         client.Close();
@@ -163,10 +163,10 @@ public sealed class ProxiedClientTests : IDisposable
     [Fact]
     public async Task A_client_cannot_send_a_second_header()
     {
-        await using var world = World.Start(Trusted);
+        await using var world = World.Start(AcceptProxySetting);
         var client = world.Connect();
-        client.SendBytes(ProxyHeader.Write(ProxyProtocol.V1, s_client, s_pooler));
-        client.SendBytes(ProxyHeader.Write(ProxyProtocol.V1, new IPEndPoint(IPAddress.Loopback, 1), s_pooler));
+        client.SendBytes(ProxyHeader.Write(ProxyProtocol.V1, s_clientEndPoint, s_poolerEndPoint));
+        client.SendBytes(ProxyHeader.Write(ProxyProtocol.V1, new IPEndPoint(IPAddress.Loopback, 1), s_poolerEndPoint));
         client.LogIn("alice", "app", World.Password);
         world.Run();
 
@@ -178,7 +178,7 @@ public sealed class ProxiedClientTests : IDisposable
     [Fact]
     public async Task Silence_in_place_of_a_header_ends_with_client_login_timeout()
     {
-        await using var world = World.Start($"{Trusted}\nclient_login_timeout = 5");
+        await using var world = World.Start($"{AcceptProxySetting}\nclient_login_timeout = 5");
         var client = world.Connect();
         world.AdvanceSeconds(6);
 
@@ -194,7 +194,7 @@ public sealed class ProxiedClientTests : IDisposable
     )
     {
         var client = world.Connect();
-        client.SendBytes(ProxyHeader.Write(version, address, s_pooler));
+        client.SendBytes(ProxyHeader.Write(version, address, s_poolerEndPoint));
         client.LogIn("alice", "app", password);
         world.Run();
         return client;

@@ -14,11 +14,11 @@ public sealed class QueryTests
         Assert.Equal("again", client.Execute("echo again").Row);
 
         Assert.Equal(1, world.Database.LoginCount);
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
         client.Terminate();
         world.Run();
         Assert.Equal(0, world.Pooler.Host.ClientCount);
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
         world.AssertClean();
     }
 
@@ -30,7 +30,7 @@ public sealed class QueryTests
 
         Assert.Equal("one two", client.ExecuteExtended("echo $1 $2", "one", "two").Row);
 
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
         world.AssertClean();
     }
 
@@ -90,7 +90,7 @@ public sealed class QueryTests
         var client = world.Login();
         client.SendQuery("copy in");
         world.Run();
-        Assert.True(client.Current.IsCopyIn);
+        Assert.True(client.PartialResponse.AwaitsCopyData);
         for (var i = 0; i < 100; i++)
             client.Send(output => FrontendMessages.WriteCopyData(output, new byte[1000]));
         client.Send(FrontendMessages.WriteCopyDone);
@@ -100,12 +100,12 @@ public sealed class QueryTests
         var copied = client.Execute("copy out 100 1000");
 
         Assert.Equal(("COPY 100", 100_000), (copied.Tag, copied.CopyBytes));
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(1, world.PoolStats().Idle);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_copy_that_the_client_gives_up_leaves_the_server_in_use()
+    public async Task The_server_is_reused_after_CopyFail()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -127,7 +127,7 @@ public sealed class QueryTests
         var other = world.Login();
         client.SendQuery("copy in fail 1");
         client.Send(output => FrontendMessages.WriteCopyData(output, "bad"u8));
-        // The database fails at the first message, when the second is on its way in part.
+        // The database fails at the first CopyData, while the second is only partly sent.
         client.SendBytes([(byte)'d', 0, 0, 0, 24, .. new byte[10]]);
         world.Run();
         Assert.Equal("22P02", client.ReadResponse().SqlState);

@@ -29,8 +29,7 @@ public sealed class QueueTests
             .Database.GetExecuted("sleep")
             .Select(text => int.Parse(text.Split(' ')[2], CultureInfo.InvariantCulture))
             .ToArray();
-        // Of servers that become free in the same moment, one that has to go to another reactor first begins a little
-        // later.
+        // When several servers become free at once, one that must move to another reactor starts slightly later.
         var slack = reactors == 1 ? 1 : servers;
         for (var i = 0; i < order.Length; i++)
             Assert.InRange(order[i], i - slack + 1, i + slack - 1);

@@ -11,7 +11,7 @@ public sealed class QuietDatabaseTests
     public async Task While_nothing_is_written_the_catalog_is_not_scanned()
     {
         await using var world = World.Start(Settings);
-        var client = Use(world);
+        var client = LoginAndQuery(world);
         for (var i = 0; i < 5; i++)
             Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
 
@@ -21,16 +21,19 @@ public sealed class QuietDatabaseTests
     [Theory]
     [InlineData(100, "EXECUTE \"PGBOUNCER_catalog\"")]
     [InlineData(0, "FROM pg_event_trigger WHERE true) x")]
-    public async Task While_the_host_is_written_to_one_checksum_confirms_the_catalog(int maxPrepared, string end)
+    public async Task While_the_host_is_written_to_one_checksum_confirms_the_catalog(
+        int maxPrepared,
+        string expectedSuffix
+    )
     {
         await using var world = World.Start($"{Settings}\nmax_prepared_statements = {maxPrepared}");
-        var client = Use(world);
+        var client = LoginAndQuery(world);
         for (var i = 0; i < 3; i++)
         {
-            world.Database.Schema.Writes++;
-            var added = GetInternalQueries(world, client);
+            world.Database.Schema.WriteCount++;
+            var internalQueries = GetInternalQueries(world, client);
             if (i > 0)
-                Assert.EndsWith(end, Assert.Single(added), StringComparison.Ordinal);
+                Assert.EndsWith(expectedSuffix, Assert.Single(internalQueries), StringComparison.Ordinal);
         }
 
         GetInternalQueries(world, client);
@@ -42,7 +45,7 @@ public sealed class QuietDatabaseTests
     public async Task A_snapshot_is_not_trusted_on_another_server()
     {
         await using var world = World.Start(Settings);
-        var client = Use(world);
+        var client = LoginAndQuery(world);
         world.Database.Backends[0].Kill(null);
 
         Assert.EndsWith(
@@ -58,7 +61,7 @@ public sealed class QuietDatabaseTests
     public async Task The_server_on_which_an_outside_change_is_found_is_reset()
     {
         await using var world = World.Start(Settings);
-        var client = Use(world);
+        var client = LoginAndQuery(world);
         world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
 
         Assert.Contains("RESET ALL", GetInternalQueries(world, client)[^1], StringComparison.Ordinal);
@@ -75,12 +78,12 @@ public sealed class QuietDatabaseTests
         await using var world = World.Start(
             new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}\nother = host=10.0.0.1" }
         );
-        var staying = world.Login(database: "other");
+        var idleClient = world.Login(database: "other");
         for (var i = 0; i < 2; i++)
         {
             world.Database.Queries.Clear();
-            staying.Execute("echo x");
-            Use(world).Terminate();
+            idleClient.Execute("echo x");
+            LoginAndQuery(world).Terminate();
             world.AdvanceSeconds(13);
             Assert.Contains(world.Database.Queries, sql => sql.Contains("pg_database d", StringComparison.Ordinal));
 
@@ -95,7 +98,7 @@ public sealed class QuietDatabaseTests
         world.AssertClean();
     }
 
-    private static SimClient Use(World world)
+    private static SimClient LoginAndQuery(World world)
     {
         var client = world.Login();
         client.Execute("echo x");

@@ -1,20 +1,20 @@
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Work of reactors for each other's clients when all share one pool.</summary>
+/// <summary>How reactors share the servers of one pool.</summary>
 public sealed class ReactorShareTests
 {
-    private const int Servers = 4;
-    private const int Clients = 40;
+    private const int ServerCount = 4;
+    private const int ClientCount = 40;
 
     [Fact]
-    public async Task Servers_stay_with_reactors_whose_clients_wait_as_long()
+    public async Task Servers_rarely_move_between_equally_loaded_reactors()
     {
         await using var world = World.Start(
-            new WorldOptions { Reactors = 2, Settings = $"default_pool_size = {Servers}" }
+            new WorldOptions { Reactors = 2, Settings = $"default_pool_size = {ServerCount}" }
         );
-        SimClient[] clients = [.. Enumerable.Range(0, Clients).Select(_ => world.Login())];
+        SimClient[] clients = [.. Enumerable.Range(0, ClientCount).Select(_ => world.Login())];
         Assert.All(world.Network.Reactors, reactor =>
-            Assert.InRange(reactor.ConnectionCount, Clients / 2, (Clients / 2) + Servers)
+            Assert.InRange(reactor.ConnectionCount, ClientCount / 2, (ClientCount / 2) + ServerCount)
         );
         RunQueries(world, clients, 3);
         var before = world.Network.Reactors.Sum(reactor => reactor.MovedInCount);
@@ -22,18 +22,18 @@ public sealed class ReactorShareTests
         RunQueries(world, clients, 20);
 
         var moves = world.Network.Reactors.Sum(reactor => reactor.MovedInCount) - before;
-        Assert.InRange(moves, 0, Clients * 20 / 4);
+        Assert.InRange(moves, 0, ClientCount * 20 / 4);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_is_not_passed_by_more_than_have_waited_with_it()
+    public async Task Clients_on_the_server_s_reactor_do_not_starve_other_reactors()
     {
         await using var world = World.Start(new WorldOptions { Reactors = 2, Settings = "default_pool_size = 1" });
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
 
-        // The server is on the first client's reactor, and so is the third client. They ask again and again, the others
-        // once.
+        // The server is on the first client's reactor, and so is the third client. These two query repeatedly, the
+        // others once.
         for (var i = 0; i < clients.Length; i++)
             clients[i].SendQuery($"sleep 10 {i}");
         world.Run();

@@ -7,7 +7,7 @@ using static Dcp.Tests.Simulation.ReadRoutingWorld;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>One entry for reads and writes: the place of each request, and the results for clients.</summary>
+/// <summary>One entry for reads and writes: where each request runs, and what clients see.</summary>
 public sealed class ReadRoutingTests
 {
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ReadRoutingTests
     public async Task A_transaction_may_be_declared_read_only_by_its_first_statement(
         string begin,
         string declaration,
-        string begun
+        string expectedBeginSuffix
     )
     {
         await using var world = Start("declared", out var standby);
@@ -57,7 +57,7 @@ public sealed class ReadRoutingTests
             Assert.Equal((0, ++count), CountExecuted(world, standby, "echo"));
         }
 
-        Assert.EndsWith(begun, standby.GetExecuted("BEGIN").First(), StringComparison.Ordinal);
+        Assert.EndsWith(expectedBeginSuffix, standby.GetExecuted("BEGIN").First(), StringComparison.Ordinal);
         Assert.Equal((2, 0), CountExecuted(world, standby, "ROLLBACK"));
         Assert.Equal((2, 0), (CountRoutes(world, RouteReason.Standby), CountRoutes(world, RouteReason.Transaction)));
         Assert.Equal("out", client.Execute("echo out").Row);
@@ -105,7 +105,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task A_declaration_that_comes_with_the_beginning_needs_nothing_of_the_primary()
+    public async Task A_read_only_declaration_pipelined_with_BEGIN_skips_the_primary()
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
@@ -143,7 +143,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task A_client_between_two_hosts_is_in_its_transaction()
+    public async Task A_client_moving_to_a_standby_still_counts_as_in_a_transaction()
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
@@ -155,9 +155,12 @@ public sealed class ReadRoutingTests
         world.Cancel(client);
         world.Run();
         // A drain only disconnects clients between transactions.
-        var left = world.Pooler.Host.DrainAsync(((IPEndPoint)client.Connection.RemoteEndPoint!).Address, force: false);
+        var remainingClients = world.Pooler.Host.DrainAsync(
+            ((IPEndPoint)client.Connection.RemoteEndPoint!).Address,
+            force: false
+        );
         world.Run();
-        Assert.Equal(1, await left);
+        Assert.Equal(1, await remainingClients);
         world.AdvanceSeconds(1);
         Assert.Equal("SET", client.ReadResponse().Tag);
         Assert.Equal("in", client.Execute("echo in").Row);
@@ -197,26 +200,26 @@ public sealed class ReadRoutingTests
     public async Task A_host_without_a_WAL_position_shows_the_reason()
     {
         await using var world = Start("statement", out var standby);
-        standby.Method = LoginMethod.Md5;
+        standby.AuthMethod = LoginMethod.Md5;
         standby.Secrets["alice"] = "changed";
         var client = Login(world);
         Assert.Null(client.Execute(ReadSql).Error);
-        var late = Late(world);
+        var lagReasons = GetLagReasons(world);
         Assert.Equal(1, CountRoutes(world, RouteReason.Lag));
-        Assert.Null(late[0]);
-        Assert.StartsWith("position unknown: ", late[1], StringComparison.Ordinal);
+        Assert.Null(lagReasons[0]);
+        Assert.StartsWith("position unknown: ", lagReasons[1], StringComparison.Ordinal);
 
-        standby.Method = LoginMethod.Trust;
+        standby.AuthMethod = LoginMethod.Trust;
         world.AdvanceSeconds(2);
-        Assert.Equal([null, null], Late(world));
+        Assert.Equal([null, null], GetLagReasons(world));
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
         world.AssertClean();
 
-        static string?[] Late(World world) =>
+        static string?[] GetLagReasons(World world) =>
             [
                 .. world
-                    .Pools.GetTargets(world.Pooler.Host.Registry.Find("app")!)
+                    .Pools.GetTargets(world.Pooler.Host.Registry.FindOrCreate("app")!)
                     .Members.Select(target => target.Lag.Status.Reason),
             ];
     }
@@ -353,7 +356,7 @@ public sealed class ReadRoutingTests
             client.SendQuery("begin read only");
         world.AdvanceSeconds(1);
         Assert.Equal([1, 0], clients.Select(client => client.ResponseCount));
-        Assert.Equal(1, world.Pool().Waiting);
+        Assert.Equal(1, world.PoolStats().Waiting);
         // Writes do not wait.
         Assert.Equal("in", Login(world).Execute("echo in").Row);
         clients[0].ReadResponse();
@@ -417,7 +420,7 @@ public sealed class ReadRoutingTests
         Assert.Null(reader.Execute(ReadSql).Error);
         Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
 
-        // After a promotion, the new primary has it, and a standby only when it follows that.
+        // After a promotion the new primary has the write. A standby qualifies only once it is on the new timeline.
         SetRole(standby, isStandby: false, timeline: 2, position: 0x16_B374D900);
         SetRole(world.Database, isStandby: true, timeline: 1, position: 0x17_00000000);
         world.AdvanceSeconds(1);
@@ -435,12 +438,12 @@ public sealed class ReadRoutingTests
     [InlineData("SET SESSION dcp.min_position TO '16/B374D848/1'", SqlState.InvalidParameterValue, "SHOW dcp.position")]
     [InlineData("set dcp.reads = 'standbys'", SqlState.InvalidParameterValue, "primary, standby")]
     [InlineData("set dcp.min_postion = '16/B374D848'", SqlState.UndefinedObject, "dcp.min_position")]
-    public async Task A_setting_with_an_error_is_rejected(string sql, string state, string hint)
+    public async Task A_setting_with_an_error_is_rejected(string sql, string sqlState, string hint)
     {
         await using var world = Start("declared", out _);
         var client = Login(world);
         var response = client.Execute(sql);
-        Assert.Equal(state, response.SqlState);
+        Assert.Equal(sqlState, response.SqlState);
         Assert.Contains(hint, response.Error!.Hint, StringComparison.Ordinal);
         Assert.Null(client.Execute("set dcp.min_position = ''").Error);
         Assert.Null(client.Execute("set dcp.reads to default").Error);
@@ -457,7 +460,7 @@ public sealed class ReadRoutingTests
         Assert.Equal(["app", "app@10.0.0.2"], app.AllPools.Select(pool => pool.Database.Name));
         PoolSet.Pause([app]);
         world.Run();
-        Assert.Empty(world.Pool("app@10.0.0.2").Servers);
+        Assert.Empty(world.PoolStats("app@10.0.0.2").Servers);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(1);
         Assert.Equal(0, client.ResponseCount);
@@ -467,13 +470,13 @@ public sealed class ReadRoutingTests
 
         Assert.Empty(world.Reload(CreateOptions("statement pool_size=7 load_balance_hosts=leastconn")) ?? []);
         Assert.Equal(7, app.AllPools.Last().Size);
-        Assert.Empty(world.Pool("app@10.0.0.2").Servers);
+        Assert.Empty(world.PoolStats("app@10.0.0.2").Servers);
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((0, 3), CountExecuted(world, standby, "values"));
 
         app.Targets!.TrySetAdmin("10.0.0.2", AdminState.Drain, null);
         world.Run();
-        Assert.Empty(world.Pool("app@10.0.0.2").Servers);
+        Assert.Empty(world.PoolStats("app@10.0.0.2").Servers);
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((1, 3), CountExecuted(world, standby, "values"));
         app.Targets.TrySetAdmin("10.0.0.2", AdminState.Ready, null);
@@ -509,7 +512,7 @@ public sealed class ReadRoutingTests
     [Fact]
     public async Task With_CockroachDB_follower_reads_are_used_unless_the_client_has_seen_newer_data()
     {
-        const string mode = "show default_transaction_use_follower_reads";
+        const string showModeSql = "show default_transaction_use_follower_reads";
         await using var world = World.Start(
             new WorldOptions
             {
@@ -520,33 +523,33 @@ public sealed class ReadRoutingTests
         world.Database.ChecksOwners = false;
         world.AdvanceSeconds(10);
         var client = world.Login();
-        Assert.Equal("on", Declared());
-        Assert.Equal("off", client.Execute(mode).Row);
+        Assert.Equal("on", ShowModeInReadOnlyTransaction());
+        Assert.Equal("off", client.Execute(showModeSql).Row);
         world.AdvanceSeconds(3);
-        // This one reads newer data than the past has, so the wait begins again.
-        Assert.Equal("off", Declared());
+        // This transaction reads current data, so the wait for follower reads starts again.
+        Assert.Equal("off", ShowModeInReadOnlyTransaction());
         world.AdvanceSeconds(5.2);
-        Assert.Equal("off", Declared());
+        Assert.Equal("off", ShowModeInReadOnlyTransaction());
         world.AdvanceSeconds(5.4);
-        Assert.Equal("on", Declared());
+        Assert.Equal("on", ShowModeInReadOnlyTransaction());
         world.AdvanceSeconds(0.1);
-        Assert.Equal("on", Declared());
+        Assert.Equal("on", ShowModeInReadOnlyTransaction());
         Assert.Null(client.Execute("update a 0").Error);
-        Assert.Equal("off", Declared());
+        Assert.Equal("off", ShowModeInReadOnlyTransaction());
 
-        SimClient[] both = [world.Login(), world.Login()];
-        foreach (var one in both)
+        SimClient[] sameSessionClients = [world.Login(), world.Login()];
+        foreach (var one in sameSessionClients)
             Assert.Null(one.Execute("set dcp.session to 'user-42'").Error);
         world.AdvanceSeconds(6);
-        Assert.Null(both[0].Execute("update a 0").Error);
-        client = both[1];
-        Assert.Equal("off", Declared());
+        Assert.Null(sameSessionClients[0].Execute("update a 0").Error);
+        client = sameSessionClients[1];
+        Assert.Equal("off", ShowModeInReadOnlyTransaction());
         world.AssertClean();
 
-        string Declared()
+        string ShowModeInReadOnlyTransaction()
         {
             Assert.Null(client.Execute("begin read only").Error);
-            var row = client.Execute(mode).Row;
+            var row = client.Execute(showModeSql).Row;
             Assert.Null(client.Execute("commit").Error);
             return row;
         }

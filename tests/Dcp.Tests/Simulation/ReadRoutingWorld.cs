@@ -13,7 +13,9 @@ internal static class ReadRoutingWorld
     /// <summary>A read of the scripted database: it always succeeds, and returns one row.</summary>
     internal const string ReadSql = "values a 0 1 3";
 
-    /// <summary>Asks, and lets the time pass for which a read waits for a standby.</summary>
+    /// <summary>
+    /// Sends a query, advances past the time that a read may wait for a standby, and returns the response.
+    /// </summary>
     internal static SimResponse ExecuteAndWait(World world, SimClient client, string sql)
     {
         client.SendQuery(sql);
@@ -42,7 +44,7 @@ internal static class ReadRoutingWorld
     internal static long CountRoutes(World world, RouteReason reason)
     {
         var app = world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app");
-        return app.ReadStandbys!.Pools.Single().GetCount(reason);
+        return app.ReadStandbys!.Routings.Single().GetCount(reason);
     }
 
     internal static WorldOptions CreateOptions(string reads) =>
@@ -61,8 +63,8 @@ internal static class ReadRoutingWorld
 
     internal static void SetRole(ScriptedDatabase database, bool isStandby, uint timeline, ulong position = 100)
     {
-        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyDefault] = "off";
+        database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
         database.Schema.Wal = new WalPosition(isStandby, position, timeline);
     }
 }

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Databases and hosts that a reload takes out of the file while something is under way there.</summary>
 public sealed class RemovedDatabaseTests
 {
-    private const string Other = "other = host=10.0.0.1";
+    private const string OtherEntry = "other = host=10.0.0.1";
 
     [Fact]
     public async Task A_database_without_a_host_of_its_role_is_not_a_problem_once_it_is_removed()
@@ -15,15 +15,15 @@ public sealed class RemovedDatabaseTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 target_session_attrs=standby" }
         );
-        world.Database.Defaults[TargetRole.InHotStandby] = "off";
-        world.Database.Defaults[TargetRole.ReadOnlyDefault] = "off";
+        world.Database.Defaults[TargetRole.HotStandbyParameter] = "off";
+        world.Database.Defaults[TargetRole.ReadOnlyParameter] = "off";
         world.BeginLogin();
         world.AdvanceSeconds(5);
-        Assert.Contains("no host is a standby", Assert.Single(Problems(world)), StringComparison.Ordinal);
+        Assert.Contains("no host is a standby", Assert.Single(GetActiveProblems(world)), StringComparison.Ordinal);
 
-        Assert.Null(world.Reload(new WorldOptions { Databases = Other }));
+        Assert.Null(world.Reload(new WorldOptions { Databases = OtherEntry }));
         world.AdvanceSeconds(5);
-        Assert.Empty(Problems(world));
+        Assert.Empty(GetActiveProblems(world));
         world.AssertClean();
     }
 
@@ -37,7 +37,7 @@ public sealed class RemovedDatabaseTests
         world.AdvanceSeconds(1);
         Assert.Single(world.Database.Backends);
 
-        Assert.Null(world.Reload(new WorldOptions { Databases = Other }));
+        Assert.Null(world.Reload(new WorldOptions { Databases = OtherEntry }));
         world.AdvanceSeconds(20);
         Assert.Empty(world.Database.Backends);
         world.AssertClean();
@@ -50,7 +50,7 @@ public sealed class RemovedDatabaseTests
         await using var world = World.Start(
             new WorldOptions
             {
-                Faults = inner => new FaultTransport(inner, _ =>
+                WrapTransport = inner => new FaultTransport(inner, _ =>
                     isUnreachable
                         ? new FaultPlan
                         {
@@ -67,11 +67,11 @@ public sealed class RemovedDatabaseTests
         var client = world.Login();
         client.SendQuery("echo x");
         world.AdvanceSeconds(7);
-        Assert.Contains("not reachable", Assert.Single(Problems(world)), StringComparison.Ordinal);
+        Assert.Contains("not reachable", Assert.Single(GetActiveProblems(world)), StringComparison.Ordinal);
 
-        Assert.Null(world.Reload(new WorldOptions { Databases = Other }));
+        Assert.Null(world.Reload(new WorldOptions { Databases = OtherEntry }));
         world.AdvanceSeconds(20);
-        Assert.Empty(Problems(world));
+        Assert.Empty(GetActiveProblems(world));
         isUnreachable = false;
         world.AssertClean();
     }
@@ -85,19 +85,19 @@ public sealed class RemovedDatabaseTests
         );
         world.Database.Schema.Nodes = ["10.0.0.1:5432", "10.0.0.2:5432"];
         world.AdvanceSeconds(5);
-        Assert.Equal(2, Hosts());
+        Assert.Equal(2, CountHosts());
 
         world.Database.LoginDelay = TimeSpan.FromSeconds(3);
         world.AdvanceSeconds(3);
         Assert.Null(world.Reload(new WorldOptions { Databases = entry }));
-        Assert.Equal(1, Hosts());
+        Assert.Equal(1, CountHosts());
         world.AdvanceSeconds(10);
-        Assert.Equal(1, Hosts());
+        Assert.Equal(1, CountHosts());
         world.AssertClean();
 
-        int Hosts() => world.Pooler.Host.Registry.Databases.Single().Targets!.Members.Count;
+        int CountHosts() => world.Pooler.Host.Registry.Databases.Single().Targets!.Members.Count;
     }
 
-    private static IEnumerable<string> Problems(World world) =>
+    private static IEnumerable<string> GetActiveProblems(World world) =>
         world.Pools.Log.Problems.All.Where(problem => problem.Until is null).Select(problem => problem.Text);
 }

@@ -22,7 +22,7 @@ public sealed class SaturationTests
         Assert.Equal(13, world.Database.LoginCount);
         world.AdvanceSeconds(10);
 
-        // And no more than there may be.
+        // The pool size still caps the count.
         Assert.Equal(20, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -42,7 +42,7 @@ public sealed class SaturationTests
     }
 
     [Fact]
-    public async Task Ten_times_as_many_clients_as_servers_lose_no_time_and_no_turn()
+    public async Task Ten_times_as_many_clients_as_servers_are_served_in_order_without_gaps()
     {
         await using var world = World.Start("default_pool_size = 10\nmax_client_conn = 200");
         var clients = Enumerable.Range(0, 100).Select(_ => world.Login()).ToArray();
@@ -50,12 +50,12 @@ public sealed class SaturationTests
         for (var i = 0; i < clients.Length; i++)
         {
             var number = i;
-            clients[i].Activity = () => order.Add(number);
+            clients[i].OnInput = () => order.Add(number);
             clients[i].SendQuery("sleep 100");
             world.Run();
         }
 
-        // Ten at a time, each for a tenth of a second: a second for all, to the millisecond.
+        // Ten queries of 100 ms run at a time, so all finish after exactly one second.
         world.AdvanceSeconds(0.999);
         Assert.Equal(90, clients.Sum(client => client.ResponseCount));
         world.AdvanceSeconds(0.002);

@@ -67,15 +67,15 @@ public sealed class SchemaCacheTests
     {
         await using var world = World.Start("default_pool_size = 2");
         world.Database.Schema.Functions = [.. Enumerable.Range(0, 3001).Select(i => new ScriptedFunction($"f{i}"))];
-        world.Database.HangOn = "provolatile";
+        world.Database.HangOnText = "provolatile";
         var client = world.Login();
 
-        // Until then, every statement is in doubt.
+        // Until the catalog is loaded, any statement may have changed the session.
         Assert.Equal("x", client.Execute("echo x").Row);
         Assert.Equal(1, CountResets(world));
         world.Database.Backends[0].Kill(null);
         world.Database.Schema.Functions = [];
-        world.Database.HangOn = null;
+        world.Database.HangOnText = null;
         world.AssertClean();
     }
 
@@ -102,7 +102,7 @@ public sealed class SchemaCacheTests
     [InlineData("create function f() language sql as 'set app.tenant = 1'", "echo other", 0)]
     [InlineData("create function f() language sql as 'select 1'", "echo f(1)", 0)]
     [InlineData("create table t()", "echo t", 0)]
-    public async Task Until_the_next_reading_a_change_puts_in_doubt_only_what_it_touches(
+    public async Task Until_the_schema_is_reloaded_DDL_causes_probes_only_for_what_it_changed(
         string change,
         string sql,
         int probes
@@ -110,30 +110,30 @@ public sealed class SchemaCacheTests
     {
         await using var world = World.Start("default_pool_size = 1");
 
-        // The next reading follows after a hundred times this.
+        // The next schema load waits a hundred times this duration.
         world.Database.Schema.LoadDuration = TimeSpan.FromMilliseconds(10);
         var client = world.BeginLogin();
         world.AdvanceSeconds(0.5);
         client.Execute(change);
-        var before = CountProbes().Length;
+        var before = GetProbes().Length;
         client.Execute(sql);
 
-        Assert.Equal(probes, CountProbes().Length - before);
-        Assert.All(CountProbes()[before..], probe => Assert.Contains("'app.tenant'", probe, StringComparison.Ordinal));
+        Assert.Equal(probes, GetProbes().Length - before);
+        Assert.All(GetProbes()[before..], probe => Assert.Contains("'app.tenant'", probe, StringComparison.Ordinal));
         world.Database.Schema.Functions = [new("f", "begin null; end")];
         world.AdvanceSeconds(3);
         client.Execute(sql);
         world.AdvanceSeconds(0.5);
-        before = CountProbes().Length;
+        before = GetProbes().Length;
         client.Execute(sql);
-        Assert.Equal(before, CountProbes().Length);
+        Assert.Equal(before, GetProbes().Length);
         world.AssertClean();
 
-        string[] CountProbes() => [.. world.Database.GetExecuted("SELECT 's'")];
+        string[] GetProbes() => [.. world.Database.GetExecuted("SELECT 's'")];
     }
 
     [Fact]
-    public async Task An_unknown_function_is_in_doubt_until_the_catalog_shows_that_there_is_none()
+    public async Task An_unknown_function_causes_a_reset_until_the_catalog_shows_it_does_not_exist()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
@@ -202,10 +202,10 @@ public sealed class SchemaCacheTests
         var client = world.Login();
         client.Execute("echo other");
         world.AdvanceSeconds(10);
-        world.Database.HangOn = "txid_current_snapshot";
+        world.Database.HangOnText = "txid_current_snapshot";
         client.Execute("echo other");
         world.Database.Backends[0].Kill(null);
-        world.Database.HangOn = null;
+        world.Database.HangOnText = null;
         world.Run();
 
         Assert.Equal("other", client.Execute("echo other").Row);
@@ -220,7 +220,7 @@ public sealed class SchemaCacheTests
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         client.Execute("echo other");
-        world.Database.HangOn = "txid_current_snapshot";
+        world.Database.HangOnText = "txid_current_snapshot";
         var failures = 0;
         for (var seconds = 0; seconds < 300; seconds += 5)
         {
@@ -232,10 +232,10 @@ public sealed class SchemaCacheTests
             world.Database.Backends[0].Kill(null);
         }
 
-        // Without the backoff, there would be one in ten seconds.
+        // Without the backoff, there would be a failure every ten seconds.
         Assert.InRange(failures, 8, 11);
         Assert.Equal(1, world.Log.Count("could not read the system catalogs"));
-        world.Database.HangOn = null;
+        world.Database.HangOnText = null;
         world.AdvanceSeconds(64);
         client.Execute("echo other");
         var before = CountResets(world);

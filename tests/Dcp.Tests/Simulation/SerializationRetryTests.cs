@@ -88,7 +88,7 @@ public sealed class SerializationRetryTests
     [Theory]
     [InlineData(5, 100, true)]
     [InlineData(5, 10_000, false)]
-    public async Task A_query_is_only_retried_while_all_its_rows_are_buffered(int rows, int size, bool retries)
+    public async Task A_query_is_only_retried_while_all_its_rows_are_buffered(int rows, int size, bool isRetried)
     {
         await using var world = World.Start(ThreeRetries);
         var client = world.Login();
@@ -96,7 +96,7 @@ public sealed class SerializationRetryTests
         world.AdvanceSeconds(1);
 
         var response = client.ReadResponse();
-        Assert.Equal(retries ? null : "40001", response.SqlState);
+        Assert.Equal(isRetried ? null : "40001", response.SqlState);
         Assert.Equal(rows, response.Rows.Count);
         world.AssertClean();
     }
@@ -105,10 +105,10 @@ public sealed class SerializationRetryTests
     [InlineData("transaction", 200)]
     [InlineData("transaction", 0)]
     [InlineData("session", 200)]
-    public async Task A_batch_is_retried_and_its_client_sees_one_response(string mode, int statements)
+    public async Task A_batch_is_retried_and_its_client_sees_one_response(string mode, int maxPrepared)
     {
         await using var world = World.Start(
-            $"{ThreeRetries}\npool_mode = {mode}\nmax_prepared_statements = {statements}"
+            $"{ThreeRetries}\npool_mode = {mode}\nmax_prepared_statements = {maxPrepared}"
         );
         var client = world.Login();
         client.Transcript = [];
@@ -138,7 +138,7 @@ public sealed class SerializationRetryTests
     }
 
     /// <summary>
-    /// The server has another client's statement of the same text: the Parse is answered by the pooler, and once.
+    /// The server has another client's statement of the same text: the Parse is answered by the pooler, exactly once.
     /// </summary>
     [Fact]
     public async Task A_statement_that_the_server_knows_already_is_answered_once()
@@ -185,7 +185,7 @@ public sealed class SerializationRetryTests
     }
 
     [Fact]
-    public async Task A_reload_that_switches_it_off_leaves_no_response_without_its_beginning()
+    public async Task Disabling_retries_during_a_retry_still_delivers_a_complete_response()
     {
         await using var world = World.Start(ThreeRetries);
         var client = world.Login();
@@ -209,7 +209,7 @@ public sealed class SerializationRetryTests
     }
 
     [Fact]
-    public async Task Requests_that_arrive_during_the_pause_wait()
+    public async Task Requests_that_arrive_during_the_backoff_wait()
     {
         await using var world = World.Start(ThreeRetries);
         var client = world.Login();
@@ -228,7 +228,7 @@ public sealed class SerializationRetryTests
     [InlineData("cancel")]
     [InlineData("vanish")]
     [InlineData("kill")]
-    public async Task The_pause_can_be_ended(string variant)
+    public async Task A_cancel_a_disconnect_or_a_lost_server_interrupts_the_backoff(string variant)
     {
         await using var world = World.Start(ThreeRetries);
         var client = world.Login();
@@ -248,15 +248,15 @@ public sealed class SerializationRetryTests
         if (variant != "vanish")
             Assert.Equal("fine", client.Execute("echo fine").Row);
 
-        // A server that is lost is not the end: the next tries are another's, and are counted with those before.
+        // After a lost server the retries continue on another one, and earlier attempts still count.
         Assert.Equal(variant == "kill" ? 4 : 1, world.Database.Conflicts["one"]);
         Assert.Equal(variant == "kill" ? 2 : 1, world.Database.LoginCount);
         world.AssertClean();
     }
 
     /// <summary>
-    /// With a seed the network delivers in pieces, and a request that had not come whole is not run again: its failure
-    /// is the client's at once.
+    /// With a seed the network delivers in pieces, and a request that arrived in pieces is not retried: the client gets
+    /// the error at once.
     /// </summary>
     [Theory]
     [InlineData(null)]
@@ -300,8 +300,8 @@ public sealed class SerializationRetryTests
             {
                 var response = clients[i].ReadResponse();
                 var tries = world.Database.Conflicts[$"c{i}-{round}"];
-                var isWhole = seed is null || tries > 1;
-                Assert.Equal(isWhole ? Math.Min(requests[i].Failures + 1, 6) : 1, tries);
+                var arrivedInOnePiece = seed is null || tries > 1;
+                Assert.Equal(arrivedInOnePiece ? Math.Min(requests[i].Failures + 1, 6) : 1, tries);
                 Assert.Equal(requests[i].Failures >= tries ? "40001" : null, response.SqlState);
                 if (requests[i].IsRows)
                     Assert.Equal(i + 1, response.Rows.Count);
@@ -319,6 +319,6 @@ public sealed class SerializationRetryTests
         Server.Telemetry.Counters sum = new();
         foreach (var counters in world.Pools.All[0].CountersByReactor)
             counters.AddTo(sum);
-        return (sum.Retries, sum.RetriesSucceeded, sum.RetriesExhausted);
+        return (sum.StatementRetries, sum.RetriesSucceeded, sum.RetriesExhausted);
     }
 }

@@ -14,14 +14,14 @@ public sealed class ServerDeathTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_idle_server_that_dies_is_replaced_unnoticed(bool saysGoodbye)
+    public async Task An_idle_server_that_dies_is_replaced_unnoticed(bool sendsError)
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         var pid = client.Execute("pid").Row;
-        world.Database.Backends[0].Kill(saysGoodbye ? s_shutdownError : null);
+        world.Database.Backends[0].Kill(sendsError ? s_shutdownError : null);
         world.Run();
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
 
         Assert.NotEqual(pid, client.Execute("pid").Row);
         world.AssertClean();
@@ -76,14 +76,14 @@ public sealed class ServerDeathTests
         client.SendQuery("die");
         world.Run();
 
-        Assert.Equal("57P01", client.Fatal?.SqlState);
-        Assert.Equal("57P01", client.Current.SqlState);
+        Assert.Equal("57P01", client.FatalError?.SqlState);
+        Assert.Equal("57P01", client.PartialResponse.SqlState);
         Assert.True(client.IsClosed);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Nothing_is_put_into_a_message_that_the_server_broke_off()
+    public async Task No_error_is_appended_to_a_truncated_server_message()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -91,8 +91,8 @@ public sealed class ServerDeathTests
         world.Run();
 
         Assert.True(client.IsClosed);
-        Assert.Null(client.Fatal);
-        Assert.True(client.Current.IsEmpty);
+        Assert.Null(client.FatalError);
+        Assert.True(client.PartialResponse.IsEmpty);
         world.AssertClean();
     }
 
@@ -105,20 +105,20 @@ public sealed class ServerDeathTests
         world.Database.Backends[0].Kill(null);
         world.Run();
 
-        Assert.Equal("08006", client.Fatal?.SqlState);
+        Assert.Equal("08006", client.FatalError?.SqlState);
         Assert.True(client.IsClosed);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_reply_that_answers_nothing_ends_client_and_server()
+    public async Task An_unexpected_reply_closes_client_and_server()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
         one.SendQuery("nonsense");
         world.Run();
 
-        Assert.Equal("08P01", one.Fatal?.SqlState);
+        Assert.Equal("08P01", one.FatalError?.SqlState);
         Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
@@ -157,7 +157,7 @@ public sealed class ServerDeathTests
         var client = world.Login();
         world.Database.Backends[0].SendUnsolicited(output => output.Write([(byte)type[0], 0, 0, 0, 5, (byte)'I']));
         world.Run();
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
 
         Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
@@ -230,7 +230,7 @@ public sealed class ServerDeathTests
 
         world.Database.Behaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(1);
-        Assert.Equal(2, world.Pool().Servers.Count);
+        Assert.Equal(2, world.PoolStats().Servers.Count);
         world.AssertClean();
     }
 }

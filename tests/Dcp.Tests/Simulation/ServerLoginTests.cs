@@ -15,7 +15,7 @@ public sealed class ServerLoginTests
     public async Task A_server_logs_in_with_the_client_s_password(LoginMethod method)
     {
         await using var world = World.Start();
-        world.Database.Method = method;
+        world.Database.AuthMethod = method;
         world.Database.Secrets["alice"] = World.Password;
 
         Assert.Equal("in", world.Login().Execute("echo in").Row);
@@ -33,7 +33,7 @@ public sealed class ServerLoginTests
                 Userlist = new() { ["alice"] = verifier.ToString() },
             }
         );
-        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.Database.Secrets["alice"] = verifier.ToString();
 
         Assert.Equal("in", world.Login().Execute("echo in").Row);
@@ -44,11 +44,11 @@ public sealed class ServerLoginTests
     public async Task A_client_gets_the_error_of_a_wrong_database_password()
     {
         await using var world = World.Start();
-        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.Database.Secrets["alice"] = "another";
         var client = world.BeginLogin();
 
-        Assert.Equal("28P01", client.Fatal?.SqlState);
+        Assert.Equal("28P01", client.FatalError?.SqlState);
         Assert.True(client.IsClosed);
         world.AssertClean();
     }
@@ -57,16 +57,16 @@ public sealed class ServerLoginTests
     public async Task A_client_learns_that_its_database_rejected_the_password_of_dcp()
     {
         await using var world = World.Start();
-        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.Database.Secrets["alice"] = World.Password;
         var client = world.Login();
         world.Database.Secrets["alice"] = "another";
-        world.Pool().Pool.CloseAll("the test wants none");
+        world.PoolStats().Pool.CloseAll("the test wants none");
         client.SendQuery("echo in");
         world.Run();
 
-        Assert.Equal("28P01", client.Fatal?.SqlState);
-        Assert.StartsWith("The database rejected dcp's password", client.Fatal?.Detail, StringComparison.Ordinal);
+        Assert.Equal("28P01", client.FatalError?.SqlState);
+        Assert.StartsWith("The database rejected dcp's password", client.FatalError?.Detail, StringComparison.Ordinal);
         world.AssertClean();
     }
 
@@ -75,11 +75,11 @@ public sealed class ServerLoginTests
     public async Task Clients_that_log_in_get_the_databases_login_error(string sqlState, string message)
     {
         await using var world = World.Start();
-        world.Database.Rejection = ErrorFields.Fatal(sqlState, message);
+        world.Database.LoginError = ErrorFields.Fatal(sqlState, message);
         SimClient[] clients = [world.BeginLogin(), world.BeginLogin()];
 
-        Assert.All(clients, client => Assert.Equal(sqlState, client.Fatal?.SqlState));
-        Assert.All(clients, client => Assert.Contains(message, client.Fatal!.Message, StringComparison.Ordinal));
+        Assert.All(clients, client => Assert.Equal(sqlState, client.FatalError?.SqlState));
+        Assert.All(clients, client => Assert.Contains(message, client.FatalError!.Message, StringComparison.Ordinal));
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -93,18 +93,18 @@ public sealed class ServerLoginTests
     )
     {
         await using var world = World.Start("server_login_retry = 15");
-        world.Database.Rejection = ErrorFields.Fatal(sqlState, message);
+        world.Database.LoginError = ErrorFields.Fatal(sqlState, message);
         var (psql, application) = (world.BeginLogin(parameters: ("application_name", "psql")), world.BeginLogin());
         world.AdvanceSeconds(0.5);
-        Assert.Equal((sqlState, message), (psql.Fatal?.SqlState, psql.Fatal?.Message));
+        Assert.Equal((sqlState, message), (psql.FatalError?.SqlState, psql.FatalError?.Message));
         world.AdvanceSeconds(14);
         Assert.False(application.IsClosed);
         world.AdvanceSeconds(1.5);
-        Assert.Equal((sqlState, message), (application.Fatal?.SqlState, application.Fatal?.Message));
+        Assert.Equal((sqlState, message), (application.FatalError?.SqlState, application.FatalError?.Message));
 
         var later = world.BeginLogin();
         world.AdvanceSeconds(13);
-        world.Database.Rejection = null;
+        world.Database.LoginError = null;
         world.AdvanceSeconds(1.1);
         Assert.Equal("in", later.Execute("echo in").Row);
         world.AssertClean();
@@ -119,8 +119,8 @@ public sealed class ServerLoginTests
         world.Database.Behaviour = (LoginBehaviour)behaviour;
         var client = world.BeginLogin();
 
-        Assert.NotNull(client.Fatal);
-        Assert.StartsWith("08", client.Fatal.SqlState, StringComparison.Ordinal);
+        Assert.NotNull(client.FatalError);
+        Assert.StartsWith("08", client.FatalError.SqlState, StringComparison.Ordinal);
         Assert.True(client.IsClosed);
         world.AssertClean();
     }
@@ -139,12 +139,12 @@ public sealed class ServerLoginTests
         world.Database.Behaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(1);
 
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_connect_query_has_what_the_login_has_left_of_server_connect_timeout()
+    public async Task Login_and_connect_query_share_one_server_connect_timeout()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -164,7 +164,7 @@ public sealed class ServerLoginTests
         world.AdvanceSeconds(1);
         var client = world.BeginLogin();
         world.AdvanceSeconds(5);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
@@ -178,7 +178,7 @@ public sealed class ServerLoginTests
         var client = world.BeginLogin();
         world.Advance(TimeSpan.FromMinutes(6));
 
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
@@ -194,13 +194,13 @@ public sealed class ServerLoginTests
         early.Terminate();
         world.Database.Start();
         world.AdvanceSeconds(10);
-        Assert.True(patient.IsReady);
+        Assert.True(patient.IsLoggedIn);
 
         world.Database.Stop();
         world.AdvanceSeconds(1);
         patient.SendQuery("echo never");
         world.AdvanceSeconds(31);
-        Assert.Equal("query_wait_timeout", patient.Fatal?.Message);
+        Assert.Equal("query_wait_timeout", patient.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -208,16 +208,16 @@ public sealed class ServerLoginTests
     public async Task After_a_failed_login_clients_get_the_same_error_until_the_next_attempt()
     {
         await using var world = World.Start("server_login_retry = 15");
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidAuthorization, "not you");
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.InvalidAuthorization, "not you");
         world.BeginLogin();
         Assert.Equal(1, world.Database.LoginCount);
 
         var second = world.BeginLogin();
         Assert.Equal(1, world.Database.LoginCount);
-        Assert.Equal(SqlState.InvalidAuthorization, second.Fatal?.SqlState);
-        Assert.Contains("server_login_retry", second.Fatal!.Message, StringComparison.Ordinal);
+        Assert.Equal(SqlState.InvalidAuthorization, second.FatalError?.SqlState);
+        Assert.Contains("server_login_retry", second.FatalError!.Message, StringComparison.Ordinal);
 
-        world.Database.Rejection = null;
+        world.Database.LoginError = null;
         world.AdvanceSeconds(15);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
@@ -226,19 +226,19 @@ public sealed class ServerLoginTests
     [Theory]
     [InlineData("")]
     [InlineData("min_pool_size = 1")]
-    public async Task A_database_that_was_just_created_exists_at_once(string settings)
+    public async Task A_newly_created_database_is_usable_without_a_login_backoff(string settings)
     {
         await using var world = World.Start(settings);
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such database");
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such database");
         for (var i = 0; i < 5; i++)
         {
             var client = world.BeginLogin();
-            Assert.Equal(("3D000", "no such database"), (client.Fatal?.SqlState, client.Fatal?.Message));
+            Assert.Equal(("3D000", "no such database"), (client.FatalError?.SqlState, client.FatalError?.Message));
             world.AdvanceSeconds(1.5);
         }
 
         Assert.InRange(world.Database.LoginCount, 5, 10);
-        world.Database.Rejection = null;
+        world.Database.LoginError = null;
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
@@ -246,7 +246,7 @@ public sealed class ServerLoginTests
     [Theory]
     [InlineData("query")]
     [InlineData("pgsql")]
-    public async Task A_host_without_a_database_that_a_client_has_named_is_up(string check)
+    public async Task A_request_for_a_missing_database_does_not_mark_the_host_down(string check)
     {
         await using var world = World.Start(
             new WorldOptions { Databases = $"* = host=10.0.0.1 check={check} check_user=alice inter=1s fall=1" }
@@ -254,7 +254,7 @@ public sealed class ServerLoginTests
         world.Database.Databases = ["app"];
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").Fatal?.SqlState);
+            Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").FatalError?.SqlState);
             world.AdvanceSeconds(3);
         }
 
@@ -269,18 +269,18 @@ public sealed class ServerLoginTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 check=query check_user=guest inter=1s fall=1" }
         );
-        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.AdvanceSeconds(3);
         Assert.Equal(1, world.Log.Count("L7STS user \"guest\" needs a plain-text password: set check_password"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Attempts_at_a_database_that_stays_away_come_no_closer_than_server_login_retry()
+    public async Task In_a_long_outage_login_attempts_are_server_login_retry_apart()
     {
         await using var world = World.Start("server_login_retry = 15\nquery_wait_timeout = 0");
         var client = world.Login();
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.CannotConnectNow, "starting up");
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.CannotConnectNow, "starting up");
         world.Pools.All.Single().CloseAll("test");
         client.SendQuery("echo patience");
         world.AdvanceSeconds(60);
@@ -288,7 +288,7 @@ public sealed class ServerLoginTests
         world.AdvanceSeconds(150);
 
         Assert.InRange(world.Database.LoginCount - before, 9, 11);
-        world.Database.Rejection = null;
+        world.Database.LoginError = null;
         world.AdvanceSeconds(16);
         Assert.Equal("patience", client.ReadResponse().Row);
         world.AssertClean();
@@ -298,7 +298,7 @@ public sealed class ServerLoginTests
     public async Task Waiting_clients_get_the_error_of_a_changed_password_when_no_server_is_left()
     {
         await using var world = World.Start();
-        world.Database.Method = LoginMethod.Md5;
+        world.Database.AuthMethod = LoginMethod.Md5;
         world.Database.Secrets["alice"] = World.Password;
         var client = world.Login();
         world.Database.Secrets["alice"] = "changed";
@@ -306,7 +306,7 @@ public sealed class ServerLoginTests
         client.SendQuery("echo no");
         world.Run();
 
-        Assert.Equal("28P01", client.Fatal?.SqlState);
+        Assert.Equal("28P01", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -359,7 +359,7 @@ public sealed class ServerLoginTests
         var client = world.BeginLogin();
         world.AdvanceSeconds(60);
 
-        Assert.Equal("08006", client.Fatal?.SqlState);
+        Assert.Equal("08006", client.FatalError?.SqlState);
         Assert.InRange(world.Database.LoginCount, 1, 12);
         world.AssertClean();
     }
@@ -376,7 +376,7 @@ public sealed class ServerLoginTests
         world.Database.Behaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(20);
 
-        Assert.Null(client.Fatal);
+        Assert.Null(client.FatalError);
         Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
@@ -423,7 +423,7 @@ public sealed class ServerLoginTests
         var client = world.BeginLogin();
         world.AdvanceSeconds(1);
 
-        Assert.Equal("08006", client.Fatal?.SqlState);
+        Assert.Equal("08006", client.FatalError?.SqlState);
         client.Terminate();
         world.AdvanceSeconds(20);
         Assert.Empty(world.Database.Backends);

@@ -57,7 +57,7 @@ public sealed class ServerLossTests
     {
         await using var world = Start();
         var client = world.Login();
-        world.Database.HangOn = Read;
+        world.Database.HangOnText = Read;
         client.SendQuery(Read);
         for (var i = 0; i < 2; i++)
         {
@@ -97,7 +97,7 @@ public sealed class ServerLossTests
     {
         await using var world = Start(entry);
         var client = world.Login();
-        world.Database.HangOn = Read;
+        world.Database.HangOnText = Read;
         client.SendQuery(isIdleInTransaction ? "begin" : Read);
         world.Run();
 
@@ -106,7 +106,7 @@ public sealed class ServerLossTests
 
         Assert.Equal(
             ("57P01", s_terminated.Message, "The transaction was rolled back."),
-            (client.Fatal?.SqlState, client.Fatal?.Message, client.Fatal?.Detail)
+            (client.FatalError?.SqlState, client.FatalError?.Message, client.FatalError?.Detail)
         );
         Assert.True(client.IsClosed);
         Assert.Single(world.Database.GetExecuted(isIdleInTransaction ? "begin" : Read));
@@ -118,14 +118,14 @@ public sealed class ServerLossTests
     {
         await using var world = Start();
         var client = world.Login();
-        (world.Database.HangOn, world.Database.LoginDelay) = (Read, TimeSpan.FromSeconds(3));
+        (world.Database.HangOnText, world.Database.LoginDelay) = (Read, TimeSpan.FromSeconds(3));
         client.SendQuery(Read);
         world.Run();
 
         world.Database.Backends[0].Kill(s_terminated);
         world.AdvanceSeconds(10);
 
-        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.Equal("57P01", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -263,7 +263,7 @@ public sealed class ServerLossTests
         client.Execute("begin");
         client.Execute(Write);
         Inject(world, Fault.FastShutdown);
-        world.Database.HangOn = Write;
+        world.Database.HangOnText = Write;
         client.SendQuery("commit");
         world.AdvanceSeconds(2);
 
@@ -306,7 +306,10 @@ public sealed class ServerLossTests
 
         Inject(world, Fault.HostCrash);
 
-        Assert.Equal(("08006", "server conn crashed? (rolled back)"), (client.Fatal?.SqlState, client.Fatal?.Message));
+        Assert.Equal(
+            ("08006", "server conn crashed? (rolled back)"),
+            (client.FatalError?.SqlState, client.FatalError?.Message)
+        );
         world.AssertClean();
     }
 
@@ -320,14 +323,14 @@ public sealed class ServerLossTests
         world.Database.BecomeCockroach();
         var client = world.Login();
         client.Execute("begin");
-        world.Database.HangOn = sql;
+        world.Database.HangOnText = sql;
         client.SendQuery(sql);
         world.Run();
 
         Inject(world, Fault.FastShutdown, thenAnswers: true);
 
         Assert.Single(world.Database.GetExecuted(sql));
-        Assert.Contains("unknown", client.Fatal?.Detail ?? client.ReadResponse().Error?.Message);
+        Assert.Contains("unknown", client.FatalError?.Detail ?? client.ReadResponse().Error?.Message);
         world.AssertClean();
     }
 
@@ -345,7 +348,7 @@ public sealed class ServerLossTests
     {
         // Unlike PostgreSQL, the scripted database would send its confirmations before the result.
         world.Database.Stall(isExtended);
-        world.Database.HangOn = sql;
+        world.Database.HangOnText = sql;
         if (isExtended)
             client.SendExtended(sql);
         else
@@ -374,7 +377,7 @@ public sealed class ServerLossTests
             backend.Wake();
         }
 
-        database.HangOn = thenAnswers ? null : database.HangOn;
+        database.HangOnText = thenAnswers ? null : database.HangOnText;
         world.Run();
         database.Stall(false);
         world.AdvanceSeconds(1);
@@ -397,7 +400,7 @@ public sealed class ServerLossTests
             FrontendMessages.WriteDescribe(output, ObjectKind.Statement, "mine"u8);
             FrontendMessages.WriteSync(output);
         });
-        client.Run();
+        client.RunWorld();
         Assert.Null(client.ReadResponse().Error);
     }
 
@@ -409,7 +412,7 @@ public sealed class ServerLossTests
             FrontendMessages.WriteExecute(output, ""u8);
             FrontendMessages.WriteSync(output);
         });
-        client.Run();
+        client.RunWorld();
         return client.ReadResponse();
     }
 

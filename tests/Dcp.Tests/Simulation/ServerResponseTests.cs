@@ -8,11 +8,11 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Answers that dcp reads from a server for its own use, and remembers.</summary>
+/// <summary>Server responses that dcp reads for its own use, and the state that it keeps from them.</summary>
 public sealed class ServerResponseTests
 {
     [Fact]
-    public async Task A_response_with_more_behind_it_is_not_held()
+    public async Task A_response_followed_by_more_messages_does_not_count_as_complete()
     {
         await using var world = World.Start();
         var server = AcquireServer(world);
@@ -69,9 +69,9 @@ public sealed class ServerResponseTests
                     ServerMessages.WriteNotificationResponse(output, 1, "channel", "payload");
                 })
             );
-            var dropped = ServerQuery.DiscardResponseAsync(server, TimeSpan.FromSeconds(10));
+            var discardTask = ServerQuery.DiscardResponseAsync(server, TimeSpan.FromSeconds(10));
 
-            Assert.True(dropped.IsCompletedSuccessfully);
+            Assert.True(discardTask.IsCompletedSuccessfully);
             Assert.Equal((byte)BackendCode.NotificationResponse, connection.Input[0]);
             Assert.True(server.Replies.IsBusy);
         });
@@ -112,7 +112,7 @@ public sealed class ServerResponseTests
         Assert.Equal(isPinned, session.RetainsServer);
     }
 
-    /// <summary>currval and lastval of the next client must not tell the numbers of the one before.</summary>
+    /// <summary>The next client's currval and lastval must not reveal the previous client's values.</summary>
     [Fact]
     public async Task A_server_s_sequence_values_belong_to_no_client_once_two_have_used_it()
     {

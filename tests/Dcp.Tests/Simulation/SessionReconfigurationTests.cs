@@ -10,7 +10,7 @@ public sealed class SessionReconfigurationTests
     [InlineData("query_timeout", "57014", "query_timeout")]
     public async Task A_changed_limit_also_applies_to_clients_that_already_wait(
         string setting,
-        string state,
+        string sqlState,
         string message
     )
     {
@@ -25,13 +25,13 @@ public sealed class SessionReconfigurationTests
         Assert.False(two.IsClosed);
         world.AdvanceSeconds(1);
 
-        Assert.Equal((state, message), (two.Fatal?.SqlState, two.Fatal?.Message));
+        Assert.Equal((sqlState, message), (two.FatalError?.SqlState, two.FatalError?.Message));
         Assert.False(one.IsClosed);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_limit_that_is_over_already_ends_the_wait_at_once()
+    public async Task A_new_timeout_that_has_already_passed_ends_the_wait_at_once()
     {
         await using var world = World.Start("default_pool_size = 1\nquery_wait_timeout = 0");
         var (one, two) = (world.Login(), world.Login());
@@ -42,7 +42,7 @@ public sealed class SessionReconfigurationTests
         Set(world, "query_wait_timeout", "20");
         world.AdvanceSeconds(0.3);
 
-        Assert.Equal("query_wait_timeout", two.Fatal?.Message);
+        Assert.Equal("query_wait_timeout", two.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -80,7 +80,7 @@ public sealed class SessionReconfigurationTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal("client_idle_timeout", client.Fatal?.Message);
+        Assert.Equal("client_idle_timeout", client.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -98,7 +98,7 @@ public sealed class SessionReconfigurationTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal(message, client.Fatal?.Message);
+        Assert.Equal(message, client.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -114,7 +114,7 @@ public sealed class SessionReconfigurationTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("query timeout", client.Fatal?.Message);
+        Assert.Equal("query timeout", client.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -129,7 +129,7 @@ public sealed class SessionReconfigurationTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("client_login_timeout", client.Fatal?.Message);
+        Assert.Equal("client_login_timeout", client.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -149,22 +149,22 @@ public sealed class SessionReconfigurationTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1);
 
-        Assert.Equal(message, client.Fatal?.Message);
+        Assert.Equal(message, client.FatalError?.Message);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_user_keeps_its_own_limit_and_a_reload_changes_it()
     {
-        await using var world = World.Start(new WorldOptions { Users = "alice = client_idle_timeout=30" });
+        await using var world = World.Start(new WorldOptions { UserEntries = "alice = client_idle_timeout=30" });
         var client = world.Login();
         Set(world, "client_idle_timeout", "10");
         world.AdvanceSeconds(20);
         Assert.False(client.IsClosed);
-        Assert.Null(world.Reload(new WorldOptions { Users = "alice = client_idle_timeout=25" }));
+        Assert.Null(world.Reload(new WorldOptions { UserEntries = "alice = client_idle_timeout=25" }));
         world.AdvanceSeconds(6);
 
-        Assert.Equal("client_idle_timeout", client.Fatal?.Message);
+        Assert.Equal("client_idle_timeout", client.FatalError?.Message);
         world.AssertClean();
     }
 

@@ -55,7 +55,7 @@ public sealed class SessionStateTests
         for (var i = 0; i < 20; i++)
         {
             var client = world.BeginLogin("alice", "app", ("application_name", $"c{i}"), ("TimeZone", $"Zone/{i}"));
-            if (!client.IsReady)
+            if (!client.IsLoggedIn)
                 continue;
             client.SendQuery("echo own");
             world.Run();
@@ -70,7 +70,8 @@ public sealed class SessionStateTests
     }
 
     /// <summary>
-    /// A SET, and a COPY that fails while the client is in the middle of a message. Returns the rest of the message.
+    /// Sends a SET and a COPY that fails while the client is in the middle of a message. Returns the rest of the
+    /// message.
     /// </summary>
     private static byte[] FailWithinCopy(World world, SimClient client)
     {

@@ -7,25 +7,28 @@ namespace Dcp.Tests.Simulation;
 /// <summary>The databases of one host share its health check, but not each other's problems.</summary>
 public sealed class SharedCheckTests
 {
-    private const string Check = "host=10.0.0.1 check=query inter=1s fall=2 rise=1";
-    private const string Host = $"{Check} check_user=alice";
+    private const string CheckOptions = "host=10.0.0.1 check=query inter=1s fall=2 rise=1";
+    private const string EntryOptions = $"{CheckOptions} check_user=alice";
 
-    private static readonly string[] s_names = [.. Enumerable.Range(0, 8).Select(number => $"d{number}")];
+    private static readonly string[] s_databaseNames = [.. Enumerable.Range(0, 8).Select(number => $"d{number}")];
 
     [Theory]
     [InlineData("check_query='echo ok'", 0)]
     [InlineData("", 0)]
     [InlineData("", 7)]
     [InlineData("", 8)]
-    public async Task Fallback_databases_share_one_check_even_if_they_do_not_exist(string keys, int missing)
+    public async Task Fallback_databases_share_one_check_even_if_they_do_not_exist(
+        string extraOptions,
+        int missingCount
+    )
     {
-        await using var world = Start($"* = {Host} {keys}");
-        foreach (var name in s_names)
+        await using var world = Start($"* = {EntryOptions} {extraOptions}");
+        foreach (var name in s_databaseNames)
             world.Login(database: name).Terminate();
-        world.Database.Databases = s_names[missing..];
+        world.Database.Databases = s_databaseNames[missingCount..];
         world.AdvanceSeconds(10);
 
-        Assert.InRange(LoginsInTenSeconds(world), 9, 11);
+        Assert.InRange(CountLoginsInTenSeconds(world), 9, 11);
         Assert.Empty(GetDownDatabases(world));
         world.AssertClean();
     }
@@ -34,22 +37,22 @@ public sealed class SharedCheckTests
     [InlineData("check_user=alice", 1)]
     [InlineData("check_user=alice target_session_attrs=primary", 1)]
     [InlineData("check_user=bob", 2)]
-    public async Task Entries_share_a_check_for_each_login(string firstKeys, int checks)
+    public async Task Entries_share_a_check_for_each_login(string firstEntryOptions, int checks)
     {
-        await using var world = Start($"first = {Check} {firstKeys}\n{Entries()}");
+        await using var world = Start($"first = {CheckOptions} {firstEntryOptions}\n{CreateEntries()}");
 
-        Assert.InRange(LoginsInTenSeconds(world), 9 * checks, 11 * checks);
+        Assert.InRange(CountLoginsInTenSeconds(world), 9 * checks, 11 * checks);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("", 8)]
     [InlineData("check_dbname=postgres", 1)]
-    public async Task The_own_query_of_an_entry_runs_in_its_database(string keys, int checks)
+    public async Task A_custom_check_query_runs_per_database_unless_check_dbname_is_set(string extraOptions, int checks)
     {
-        await using var world = Start(Entries($"check_query='echo ok' {keys}"));
+        await using var world = Start(CreateEntries($"check_query='echo ok' {extraOptions}"));
 
-        Assert.InRange(LoginsInTenSeconds(world), 9 * checks, 11 * checks);
+        Assert.InRange(CountLoginsInTenSeconds(world), 9 * checks, 11 * checks);
         world.AssertClean();
     }
 
@@ -57,18 +60,18 @@ public sealed class SharedCheckTests
     [InlineData(null)]
     [InlineData(SqlState.CannotConnectNow)]
     [InlineData(SqlState.TooManyConnections)]
-    public async Task All_databases_follow_their_host_at_once(string? rejection)
+    public async Task All_databases_go_down_and_up_with_their_host(string? loginSqlState)
     {
-        await using var world = Start(Entries());
-        if (rejection is null)
+        await using var world = Start(CreateEntries());
+        if (loginSqlState is null)
             world.Database.StopListening();
         else
-            world.Database.Rejection = ErrorFields.Fatal(rejection, "not now");
+            world.Database.LoginError = ErrorFields.Fatal(loginSqlState, "not now");
         world.AdvanceSeconds(2.2);
-        Assert.Equal(s_names, GetDownDatabases(world));
+        Assert.Equal(s_databaseNames, GetDownDatabases(world));
 
-        world.Database.Rejection = null;
-        if (rejection is null)
+        world.Database.LoginError = null;
+        if (loginSqlState is null)
             world.Database.Start();
         world.AdvanceSeconds(1.1);
         Assert.Empty(GetDownDatabases(world));
@@ -78,11 +81,11 @@ public sealed class SharedCheckTests
     [Fact]
     public async Task A_database_that_rejects_the_check_is_down_alone()
     {
-        await using var world = Start(Entries());
-        world.Database.Databases = s_names[1..];
+        await using var world = Start(CreateEntries());
+        world.Database.Databases = s_databaseNames[1..];
         world.AdvanceSeconds(11);
         Assert.Equal(["d0"], GetDownDatabases(world));
-        Assert.All(s_names[1..], name => Assert.Equal(0, GetTarget(world, name).Health!.Report.Failures));
+        Assert.All(s_databaseNames[1..], name => Assert.Equal(0, GetTarget(world, name).Health!.Report.Failures));
 
         world.Database.Databases = null;
         world.AdvanceSeconds(1.1);
@@ -101,7 +104,7 @@ public sealed class SharedCheckTests
                     + "bad = host=10.0.0.1 check=query user=alice password=wrong",
             }
         );
-        world.Database.Method = LoginMethod.Md5;
+        world.Database.AuthMethod = LoginMethod.Md5;
         world.Database.Secrets["alice"] = World.Password;
         world.AdvanceSeconds(20);
 
@@ -112,17 +115,17 @@ public sealed class SharedCheckTests
     [Fact]
     public async Task A_check_lasts_as_long_as_one_entry_needs_it()
     {
-        await using var world = Start(Entries());
-        world.Reload(new WorldOptions { Databases = $"d7 = {Host}" });
-        Assert.InRange(LoginsInTenSeconds(world), 9, 11);
+        await using var world = Start(CreateEntries());
+        world.Reload(new WorldOptions { Databases = $"d7 = {EntryOptions}" });
+        Assert.InRange(CountLoginsInTenSeconds(world), 9, 11);
 
         world.Reload(new WorldOptions { Databases = "d7 = host=10.0.0.1" });
-        Assert.Equal(0, LoginsInTenSeconds(world));
+        Assert.Equal(0, CountLoginsInTenSeconds(world));
         world.AssertClean();
     }
 
-    private static string Entries(string keys = "") =>
-        string.Join('\n', s_names.Select(name => $"{name} = {Host} {keys}"));
+    private static string CreateEntries(string extraOptions = "") =>
+        string.Join('\n', s_databaseNames.Select(name => $"{name} = {EntryOptions} {extraOptions}"));
 
     private static World Start(string databases)
     {
@@ -131,7 +134,7 @@ public sealed class SharedCheckTests
         return world;
     }
 
-    private static int LoginsInTenSeconds(World world)
+    private static int CountLoginsInTenSeconds(World world)
     {
         var before = world.Database.LoginCount;
         world.AdvanceSeconds(10);

@@ -8,7 +8,7 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// A client of the pooler, on the reactor outside. It may be used from the test's thread, which runs the transport in
+/// A client of the pooler, on the test reactor. It may be used from the test's thread, which runs the transport in
 /// between (<see cref="Execute"/>), or by an async method on that reactor (<see cref="ReadResponseAsync"/>).
 /// </summary>
 internal sealed class SimClient : IConnectionOwner, IDisposable
@@ -20,7 +20,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly Queue<SimResponse> _responses = new();
     private BackendLogin? _login;
-    private bool _paused;
+    private bool _isReadingPaused;
     private int _partialLength;
 
     internal SimClient(World world, Connection connection)
@@ -33,20 +33,20 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
 
     internal Connection Connection { get; }
 
-    /// <summary>Logged in.</summary>
-    internal bool IsReady { get; private set; }
+    /// <summary>Whether the login has completed.</summary>
+    internal bool IsLoggedIn { get; private set; }
 
     /// <summary>The pooler has closed the connection, or it broke, or we closed it.</summary>
     internal bool IsClosed => !Connection.IsAlive;
 
     /// <summary>The error before the end of the connection, or instead of a login.</summary>
-    internal ErrorFields? Fatal { get; private set; }
+    internal ErrorFields? FatalError { get; private set; }
 
     /// <summary>Values from ParameterStatus, by name.</summary>
     internal Dictionary<string, string> Parameters { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The version that the startup packet asks for, and what came of it.</summary>
-    internal int Protocol { get; set; } = StartupCode.Protocol30;
+    /// <summary>The protocol version that the startup packet requests.</summary>
+    internal int ProtocolVersion { get; set; } = StartupCode.Protocol30;
 
     internal (int Version, IReadOnlyList<string> UnknownOptions) Negotiated => (_login!.Version, _login.UnknownOptions);
 
@@ -55,21 +55,21 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     internal ReadOnlyMemory<byte> CancelKey => _login!.CancelKey;
 
     /// <summary>The received part of the next response.</summary>
-    internal SimResponse Current { get; private set; } = new();
+    internal SimResponse PartialResponse { get; private set; } = new();
 
     internal int ResponseCount => _responses.Count;
 
     /// <summary>Every message from now on, as text, if the test sets a list.</summary>
     internal List<string>? Transcript { get; set; }
 
-    /// <summary>The last message that began has come as far as this, header included, and no further.</summary>
+    /// <summary>Whether exactly this many bytes of an incomplete message have arrived, header included.</summary>
     internal bool HasPartialMessage(int bytes) => _partialLength == bytes;
 
     /// <summary>Received notifications.</summary>
     internal List<(int ProcessId, string Channel, string Payload)> Notifications { get; } = [];
 
     /// <summary>Called with each portion of input, before it is read.</summary>
-    internal Action? Activity { get; set; }
+    internal Action? OnInput { get; set; }
 
     /// <summary>Sends the startup packet, and answers the pooler's authentication requests.</summary>
     internal void LogIn(
@@ -79,11 +79,11 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         params IEnumerable<(string Name, string Value)> parameters
     )
     {
-        _login = new BackendLogin(ServerCredentials.FromPassword(user, password), version: Protocol);
+        _login = new BackendLogin(ServerCredentials.FromPassword(user, password), version: ProtocolVersion);
         Send(output =>
             FrontendMessages.WriteStartupMessage(
                 output,
-                Protocol,
+                ProtocolVersion,
                 [
                     new("user", user),
                     new("database", database),
@@ -111,7 +111,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     }
 
     /// <summary>Runs the world until it is idle.</summary>
-    internal void Run() => _world.Run();
+    internal void RunWorld() => _world.Run();
 
     internal void SendQuery(string sql) => Send(output => FrontendMessages.WriteQuery(output, sql));
 
@@ -141,13 +141,13 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         return ReadResponse();
     }
 
-    /// <summary>The oldest answer, which must have come.</summary>
+    /// <summary>Dequeues the oldest response, and fails the test if there is none.</summary>
     internal SimResponse ReadResponse()
     {
         if (_responses.TryDequeue(out var response))
             return response;
         Assert.Fail(
-            Fatal is { } fatal
+            FatalError is { } fatal
                 ? $"instead of an answer came {fatal}"
                 : $"no answer came; connection {(IsClosed ? "closed" : "open")}"
         );
@@ -164,10 +164,10 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     internal async Task<SimResponse?> ReadResponseAsync() =>
         await WaitUntilAsync(() => _responses.Count > 0) ? _responses.Dequeue() : null;
 
-    /// <summary>Waits for the end of the login: true when it succeeded. As <see cref="ReadResponseAsync"/>.</summary>
-    internal Task<bool> WaitForLoginAsync() => WaitUntilAsync(() => IsReady);
+    /// <summary>Waits for the end of the login: true when it succeeded. Call it on the client's reactor.</summary>
+    internal Task<bool> WaitForLoginAsync() => WaitUntilAsync(() => IsLoggedIn);
 
-    /// <summary>Lets time pass. As <see cref="ReadResponseAsync"/>.</summary>
+    /// <summary>Waits for the given time. Call it on the client's reactor.</summary>
     internal async Task DelayAsync(TimeSpan time)
     {
         var isDue = false;
@@ -180,14 +180,14 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
             await _signal.WaitAsync();
     }
 
-    /// <summary>Reads nothing until <see cref="Resume"/>.</summary>
-    internal void Pause() => _paused = true;
+    /// <summary>Reads nothing until <see cref="ResumeReading"/>.</summary>
+    internal void PauseReading() => _isReadingPaused = true;
 
-    internal void Resume() =>
+    internal void ResumeReading() =>
         RunOnReactor(() =>
         {
-            _paused = false;
-            Read();
+            _isReadingPaused = false;
+            ReadMessages();
         });
 
     /// <summary>
@@ -205,7 +205,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
             _signal.Set();
         });
 
-    /// <summary>Is gone without a word.</summary>
+    /// <summary>Aborts the connection without sending Terminate.</summary>
     internal void Abort() =>
         RunOnReactor(() =>
         {
@@ -213,7 +213,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
             _signal.Set();
         });
 
-    /// <summary>Ends the connection in order, but without Terminate.</summary>
+    /// <summary>Closes the connection gracefully, but without Terminate.</summary>
     internal void Close() =>
         RunOnReactor(() =>
         {
@@ -225,9 +225,9 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
 
     void IConnectionOwner.OnActivity(Connection connection)
     {
-        Activity?.Invoke();
-        if (!_paused)
-            Read();
+        OnInput?.Invoke();
+        if (!_isReadingPaused)
+            ReadMessages();
         _signal.Set();
     }
 
@@ -253,9 +253,9 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
             MemoryTransport.RunInContext(Connection.Reactor, action);
     }
 
-    private void Read()
+    private void ReadMessages()
     {
-        while (!_paused && !Connection.IsClosed)
+        while (!_isReadingPaused && !Connection.IsClosed)
         {
             var result = _assembler.Next(Connection.Input, out var consumed, out var type, out var body);
             if (result == AssembleResult.Message)
@@ -278,13 +278,13 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         }
 
         if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out var error) && error!.IsFatal)
-            Fatal = error;
-        if (!IsReady && _login is not null)
+            FatalError = error;
+        if (!IsLoggedIn && _login is not null)
         {
             if (_login.Failure is not null)
                 return;
             if (_login.Receive((byte)code, body, Connection) == LoginStep.Done)
-                IsReady = true;
+                IsLoggedIn = true;
             Connection.Flush();
             return;
         }
@@ -292,21 +292,21 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         Transcript?.Add($"{(char)code} {Encoding.Latin1.GetString(body).Replace('\0', '|')}");
         if (code == BackendCode.NotificationResponse)
         {
-            Assert.True(NotificationMessage.TryParse(body, out var parameter));
+            Assert.True(NotificationMessage.TryParse(body, out var notification));
             Notifications.Add(
                 (
-                    parameter.ProcessId,
-                    Encoding.UTF8.GetString(parameter.Channel),
-                    Encoding.UTF8.GetString(parameter.Payload)
+                    notification.ProcessId,
+                    Encoding.UTF8.GetString(notification.Channel),
+                    Encoding.UTF8.GetString(notification.Payload)
                 )
             );
             return;
         }
 
-        Current.HandleMessage(code, body);
-        if (!Current.IsComplete)
+        PartialResponse.HandleMessage(code, body);
+        if (!PartialResponse.IsComplete)
             return;
-        _responses.Enqueue(Current);
-        Current = new SimResponse();
+        _responses.Enqueue(PartialResponse);
+        PartialResponse = new SimResponse();
     }
 }

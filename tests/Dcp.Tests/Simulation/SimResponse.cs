@@ -6,7 +6,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Messages between a request and its ReadyForQuery.</summary>
 internal sealed class SimResponse
 {
-    /// <summary>First values of rows, as text.</summary>
+    /// <summary>The values of all rows in one list, as text.</summary>
     internal List<string> Rows { get; } = [];
 
     internal List<string> Tags { get; } = [];
@@ -15,11 +15,11 @@ internal sealed class SimResponse
 
     internal ErrorFields? Error { get; private set; }
 
-    /// <summary>Data of a COPY to the client, bytes.</summary>
+    /// <summary>The number of bytes received from COPY TO.</summary>
     internal long CopyBytes { get; private set; }
 
     /// <summary>The server waits for a COPY's data.</summary>
-    internal bool IsCopyIn { get; private set; }
+    internal bool AwaitsCopyData { get; private set; }
 
     internal TransactionStatus Status { get; private set; }
 
@@ -73,7 +73,7 @@ internal sealed class SimResponse
                 Notices.Add(notice!.Message);
                 break;
             case BackendCode.CopyInResponse:
-                IsCopyIn = true;
+                AwaitsCopyData = true;
                 break;
             case BackendCode.CopyData:
                 CopyBytes += body.Length;

@@ -12,7 +12,7 @@ public sealed class SlowStatementTests
         var (one, two) = (world.Login(), world.Login());
         one.SendQuery("sleep 900");
         world.AdvanceSeconds(2);
-        Assert.Empty(Slow(world));
+        Assert.Empty(GetSlowStatementLines(world));
 
         one.SendQuery("sleep 2000");
         world.Run();
@@ -24,7 +24,7 @@ public sealed class SlowStatementTests
                 "2000 ms (0 waiting for a server, 2000 in the database, 0 sending): sleep ?",
                 "2500 ms (2000 waiting for a server, 500 in the database, 0 sending): sleep ?",
             ],
-            Slow(world)
+            GetSlowStatementLines(world)
         );
         world.AssertClean();
     }
@@ -34,15 +34,15 @@ public sealed class SlowStatementTests
     {
         await using var world = World.Start(Settings);
         var client = world.Login();
-        client.Pause();
+        client.PauseReading();
         client.SendQuery("rows 1 3000000");
         world.AdvanceSeconds(3);
-        client.Resume();
+        client.ResumeReading();
         world.Run();
 
         Assert.Equal(
             "3000 ms (0 waiting for a server, 0 in the database, 3000 sending): rows ? ?",
-            Assert.Single(Slow(world))
+            Assert.Single(GetSlowStatementLines(world))
         );
         world.AssertClean();
     }
@@ -54,24 +54,24 @@ public sealed class SlowStatementTests
         var client = world.Login();
         client.SendQuery("sleep 2000");
         world.AdvanceSeconds(3);
-        Assert.Empty(Slow(world));
+        Assert.Empty(GetSlowStatementLines(world));
         world.Reload(new WorldOptions { Settings = Settings });
         client.SendQuery("sleep 2000");
         world.AdvanceSeconds(3);
-        Assert.Single(Slow(world));
+        Assert.Single(GetSlowStatementLines(world));
         world.Reload(new WorldOptions());
         client.SendQuery("sleep 2000");
         world.AdvanceSeconds(3);
 
-        Assert.Single(Slow(world));
+        Assert.Single(GetSlowStatementLines(world));
         world.AssertClean();
     }
 
-    private static IEnumerable<string> Slow(World world)
+    private static IEnumerable<string> GetSlowStatementLines(World world)
     {
-        const string mark = "slow statement: ";
+        const string prefix = "slow statement: ";
         return world
-            .Log.Lines.Where(line => line.Contains(mark, StringComparison.Ordinal))
-            .Select(line => line[(line.IndexOf(mark, StringComparison.Ordinal) + mark.Length)..]);
+            .Log.Lines.Where(line => line.Contains(prefix, StringComparison.Ordinal))
+            .Select(line => line[(line.IndexOf(prefix, StringComparison.Ordinal) + prefix.Length)..]);
     }
 }

@@ -46,7 +46,7 @@ public sealed class StandbyFaultTests
     }
 
     [Fact]
-    public async Task A_slow_login_does_not_use_up_the_wait_for_that_report()
+    public async Task A_slow_login_does_not_use_up_the_wait_for_the_standby_s_position()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
@@ -128,16 +128,16 @@ public sealed class StandbyFaultTests
         var entry = "app = host=10.0.0.1,10.0.0.2,10.0.0.3 check_user=alice reads=statement";
         Assert.Empty(world.Reload(new WorldOptions { Databases = entry }) ?? []);
         var clients = Enumerable.Range(0, 6).Select(_ => Login(world)).ToArray();
-        var targets = world.Pooler.Host.Registry.Find("app")!.Targets!;
+        var targets = world.Pooler.Host.Registry.FindOrCreate("app")!.Targets!;
         targets.TrySetAdmin("10.0.0.3", AdminState.Maint, null);
-        Assert.Equal((6, 0), ReadAll());
+        Assert.Equal((6, 0), CountReadsPerStandby());
 
         targets.TrySetAdmin("10.0.0.3", AdminState.Ready, null);
         world.AdvanceSeconds(0.2);
-        Assert.Equal((3, 3), ReadAll());
+        Assert.Equal((3, 3), CountReadsPerStandby());
         world.AssertClean();
 
-        (int, int) ReadAll()
+        (int, int) CountReadsPerStandby()
         {
             first.Executed.Clear();
             second.Executed.Clear();

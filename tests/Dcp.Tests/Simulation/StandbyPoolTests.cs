@@ -14,11 +14,11 @@ public sealed class StandbyPoolTests
         AddStandby(world, "10.0.0.2");
         AddStandby(world, "10.0.0.3");
         ReadOnStandby(world);
-        Assert.Equal(["app", "app@10.0.0.2"], Names(world));
+        Assert.Equal(["app", "app@10.0.0.2"], GetPoolNames(world));
 
         Assert.Null(world.Reload(CreateOptions("10.0.0.1,10.0.0.3")));
         ReadOnStandby(world);
-        Assert.Equal(["app", "app@10.0.0.3"], Names(world));
+        Assert.Equal(["app", "app@10.0.0.3"], GetPoolNames(world));
         world.AssertClean();
     }
 
@@ -31,13 +31,13 @@ public sealed class StandbyPoolTests
         Assert.Null(world.Reload(CreateOptions("10.0.0.1,10.0.0.2", "max_host_connections = 4")));
 
         var host = Assert.Single(world.Pooler.Host.Registry.HostLimits.All);
-        Assert.Equal(2, host.Total.Count);
+        Assert.Equal(2, host.TotalLimit.Count);
         world.AssertClean();
-        Assert.Equal(0, host.Total.Count);
+        Assert.Equal(0, host.TotalLimit.Count);
     }
 
     [Fact]
-    public async Task After_an_outage_of_the_primary_its_servers_are_no_longer_doubted()
+    public async Task Server_check_delay_is_restored_after_an_outage_of_the_primary()
     {
         await using var world = Start("10.0.0.1,10.0.0.2");
         AddStandby(world, "10.0.0.2");
@@ -70,7 +70,7 @@ public sealed class StandbyPoolTests
         world.AdvanceSeconds(1);
         var client = world.BeginLogin("bob");
         world.AdvanceSeconds(1);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AssertClean();
     }
 
@@ -94,8 +94,8 @@ public sealed class StandbyPoolTests
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
         database.ChecksOwners = false;
-        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyDefault] = "off";
+        database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
         database.Schema.Wal = new WalPosition(isStandby, 100, 1);
     }
 
@@ -112,5 +112,6 @@ public sealed class StandbyPoolTests
         world.Run();
     }
 
-    private static string[] Names(World world) => [.. world.Pools.All.Select(pool => pool.Database.Name).Order()];
+    private static string[] GetPoolNames(World world) =>
+        [.. world.Pools.All.Select(pool => pool.Database.Name).Order()];
 }

@@ -151,7 +151,7 @@ public sealed class StartupResetTests
         world.Run();
 
         Assert.True(client.IsClosed);
-        Assert.Equal("08007", client.Fatal?.SqlState);
+        Assert.Equal("08007", client.FatalError?.SqlState);
         Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
     }

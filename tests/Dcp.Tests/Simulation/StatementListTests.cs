@@ -31,7 +31,7 @@ public sealed class StatementListTests
                 "app alice calls=2 total=0 mean=0 max=0 wait=0 database=0 send=0 rows=7 errors=0: rows ? ?",
                 "app alice calls=1 total=0 mean=0 max=0 wait=0 database=0 send=0 rows=0 errors=1: fail ?",
             ],
-            List(world)
+            GetFullLines(world)
         );
         world.AssertClean();
     }
@@ -52,7 +52,7 @@ public sealed class StatementListTests
                 "app alice calls=1 total=900 mean=900 max=900 wait=0 database=900 send=0 rows=0 errors=0: sleep ?",
                 "app alice calls=2 total=1800 mean=900 max=900 wait=1800 database=0 send=0 rows=0 errors=0: pid",
             ],
-            List(world)
+            GetFullLines(world)
         );
         world.AssertClean();
     }
@@ -65,14 +65,14 @@ public sealed class StatementListTests
         var client = world.Login();
         client.Send(output =>
         {
-            WriteRun(output, "begin");
-            WriteRun(output, "sleep 500");
+            WriteParseBindExecute(output, "begin");
+            WriteParseBindExecute(output, "sleep 500");
             FrontendMessages.WriteSync(output);
         });
         world.AdvanceSeconds(1);
         client.Execute("commit");
 
-        Assert.Equal(["1 500 sleep ?", "1 0 commit"], Short(world));
+        Assert.Equal(["1 500 sleep ?", "1 0 commit"], GetShortLines(world));
         world.AssertClean();
     }
 
@@ -85,14 +85,14 @@ public sealed class StatementListTests
         client.Send(output =>
         {
             FrontendMessages.WriteQuery(output, "begin");
-            WriteRun(output, "sleep 500");
+            WriteParseBindExecute(output, "sleep 500");
             FrontendMessages.WriteSync(output);
             FrontendMessages.WriteQuery(output, "sleep 300");
             FrontendMessages.WriteQuery(output, "commit");
         });
         world.AdvanceSeconds(1);
 
-        Assert.Equal(["2 800 sleep ?", "1 0 begin", "1 0 commit"], Short(world));
+        Assert.Equal(["2 800 sleep ?", "1 0 begin", "1 0 commit"], GetShortLines(world));
         world.AssertClean();
     }
 
@@ -113,7 +113,7 @@ public sealed class StatementListTests
         {
             client.Send(output =>
             {
-                WriteBind(output, "mine", time);
+                WriteBindExecute(output, "mine", time);
                 FrontendMessages.WriteSync(output);
             });
             world.AdvanceSeconds(1);
@@ -121,19 +121,19 @@ public sealed class StatementListTests
 
         client.Send(output =>
         {
-            WriteBind(output, "mine", "300");
-            WriteBind(output, "mine", "400");
+            WriteBindExecute(output, "mine", "300");
+            WriteBindExecute(output, "mine", "400");
             FrontendMessages.WriteSync(output);
         });
         world.AdvanceSeconds(1);
 
-        Assert.Equal(["1 700 sleep ?; ...", "2 300 sleep ?"], Short(world));
+        Assert.Equal(["1 700 sleep ?; ...", "2 300 sleep ?"], GetShortLines(world));
         world.AssertClean();
     }
 
     /// <summary>PHP's PDO prepares each statement under a new name.</summary>
     [Fact]
-    public async Task A_client_of_session_pooling_may_take_new_names_forever()
+    public async Task A_session_pooling_client_may_use_any_number_of_statement_names()
     {
         await using var world = World.Start($"{Settings}\npool_mode = session");
         var client = world.Login();
@@ -143,7 +143,7 @@ public sealed class StatementListTests
             {
                 FrontendMessages.WriteParse(output, $"pdo_{i}", "echo $1");
                 FrontendMessages.WriteSync(output);
-                WriteBind(output, $"pdo_{i}", "x");
+                WriteBindExecute(output, $"pdo_{i}", "x");
                 FrontendMessages.WriteSync(output);
             });
             world.Run();
@@ -151,7 +151,7 @@ public sealed class StatementListTests
 
         client.Terminate();
         world.Run();
-        Assert.Equal([$"{2 * FingerprintsByName.MaxNames} 0 echo ?"], Short(world));
+        Assert.Equal([$"{2 * FingerprintsByName.MaxNames} 0 echo ?"], GetShortLines(world));
         world.AssertClean();
     }
 
@@ -165,8 +165,12 @@ public sealed class StatementListTests
         client.Abort();
         world.Run();
 
-        Assert.StartsWith("app alice calls=1 total=5000 ", Assert.Single(List(world)), StringComparison.Ordinal);
-        Assert.Contains(" errors=1: sleep ?", Assert.Single(List(world)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "app alice calls=1 total=5000 ",
+            Assert.Single(GetFullLines(world)),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(" errors=1: sleep ?", Assert.Single(GetFullLines(world)), StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count("slow statement: 5000 ms"));
         world.AssertClean();
     }
@@ -177,29 +181,32 @@ public sealed class StatementListTests
         await using var world = World.Start(Settings);
         world.Login().Execute("echo 1");
         world.AdvanceSeconds(54 * 60);
-        Assert.Equal(["1 0 echo ?"], Short(world));
+        Assert.Equal(["1 0 echo ?"], GetShortLines(world));
         world.AdvanceSeconds(6 * 60);
 
-        Assert.Empty(Short(world));
+        Assert.Empty(GetShortLines(world));
         world.AssertClean();
     }
 
     [Fact]
     public async Task The_cheapest_statements_are_evicted_and_stay_in_the_sum()
     {
-        const int shapes = QueryStatsTable.MaxEntries * 2;
+        const int fingerprintCount = QueryStatsTable.MaxEntries * 2;
         await using var world = World.Start(Settings);
         var client = world.Login();
         client.SendQuery("sleep 5000");
         world.AdvanceSeconds(6);
-        for (var i = 0; i < shapes; i++)
+        for (var i = 0; i < fingerprintCount; i++)
             client.Execute($"echo t{i}");
-        var list = Short(world);
+        var list = GetShortLines(world);
 
         Assert.InRange(list.Length, 2, QueryStatsTable.MaxEntries + 1);
         Assert.Equal("1 5000 sleep ?", list[0]);
         Assert.EndsWith("(others)", list[^1], StringComparison.Ordinal);
-        Assert.Equal(shapes + 1, list.Sum(line => int.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture)));
+        Assert.Equal(
+            fingerprintCount + 1,
+            list.Sum(line => int.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture))
+        );
         world.AssertClean();
     }
 
@@ -233,7 +240,7 @@ public sealed class StatementListTests
         client.ReadResponse();
         client.Execute("echo 1");
 
-        Assert.Equal([$"1 {copy.Replace('1', '?')}", "1 echo ?"], Short(world, hasTimes: false).Order());
+        Assert.Equal([$"1 {copy.Replace('1', '?')}", "1 echo ?"], GetShortLines(world, hasTimes: false).Order());
         world.AssertClean();
     }
 
@@ -251,36 +258,36 @@ public sealed class StatementListTests
         console.Execute("SET track_statements = 1");
         client.Execute("echo 2");
 
-        Assert.Equal(["1 0 echo ?"], Short(world));
+        Assert.Equal(["1 0 echo ?"], GetShortLines(world));
         world.AssertClean();
     }
 
-    private static void WriteRun(System.Buffers.IBufferWriter<byte> output, string sql)
+    private static void WriteParseBindExecute(System.Buffers.IBufferWriter<byte> output, string sql)
     {
         FrontendMessages.WriteParse(output, "", sql);
-        WriteBind(output, "");
+        WriteBindExecute(output, "");
     }
 
-    private static void WriteBind(System.Buffers.IBufferWriter<byte> output, string name, params string[] values)
+    private static void WriteBindExecute(System.Buffers.IBufferWriter<byte> output, string name, params string[] values)
     {
         FrontendMessages.WriteBind(output, "", name, [], [.. values.Select(Encoding.UTF8.GetBytes)], []);
         FrontendMessages.WriteExecute(output, ""u8);
     }
 
-    private static string[] List(World world) =>
+    private static string[] GetFullLines(World world) =>
         [
-            .. Rows(world)
+            .. QueryStatementRows(world)
                 .Select(row =>
                     $"{row[0]} {row[1]} calls={row[2]} total={row[3]} mean={row[4]} max={row[5]} wait={row[6]} "
                     + $"database={row[7]} send={row[8]} rows={row[9]} errors={row[10]}: {row[11]}"
                 ),
         ];
 
-    /// <summary>Calls, total and statement.</summary>
-    private static string[] Short(World world, bool hasTimes = true) =>
-        [.. Rows(world).Select(row => $"{row[2]} {(hasTimes ? $"{row[3]} " : "")}{row[11]}")];
+    /// <summary>Formats each row as calls, total time and statement.</summary>
+    private static string[] GetShortLines(World world, bool hasTimes = true) =>
+        [.. QueryStatementRows(world).Select(row => $"{row[2]} {(hasTimes ? $"{row[3]} " : "")}{row[11]}")];
 
-    private static IEnumerable<string[]> Rows(World world)
+    private static IEnumerable<string[]> QueryStatementRows(World world)
     {
         var console = world.Login("alice", "pgbouncer");
         var rows = console.Execute("SHOW STATEMENTS").Rows;

@@ -2,14 +2,14 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Much more than a buffer, past readers that take their time: memory stays bounded.</summary>
+/// <summary>Memory stays bounded while data much larger than a buffer is relayed to slow readers.</summary>
 public sealed class StreamTests
 {
-    private const int Size = 8 * 1024 * 1024;
+    private const int PayloadBytes = 8 * 1024 * 1024;
 
     /// <summary>
-    /// Blocks that the two connections of a relay may hold: two inputs, and output up to the mark of congestion and one
-    /// delivery more.
+    /// Blocks that the two connections of a relay may hold: two inputs, and output up to the congestion threshold plus
+    /// one more receive.
     /// </summary>
     private const int MaxBlocks = 16;
 
@@ -18,23 +18,23 @@ public sealed class StreamTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        var max = 0;
-        client.Activity = () => max = Math.Max(max, Rented(world));
-        client.Pause();
-        client.SendQuery($"rows 1 {Size}");
+        var peakBlocks = 0;
+        client.OnInput = () => peakBlocks = Math.Max(peakBlocks, CountRentedBlocks(world));
+        client.PauseReading();
+        client.SendQuery($"rows 1 {PayloadBytes}");
         world.Run();
-        Assert.InRange(Rented(world), 1, MaxBlocks);
+        Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
         Assert.Equal(0, client.ResponseCount);
         for (var i = 0; i < 10_000 && client.ResponseCount == 0; i++)
         {
-            client.Resume();
-            client.Pause();
+            client.ResumeReading();
+            client.PauseReading();
             world.Run();
         }
 
-        Assert.Equal(Size, client.ReadResponse().Row.Length);
-        Assert.InRange(max, 1, MaxBlocks);
-        Assert.Equal(0, Rented(world));
+        Assert.Equal(PayloadBytes, client.ReadResponse().Row.Length);
+        Assert.InRange(peakBlocks, 1, MaxBlocks);
+        Assert.Equal(0, CountRentedBlocks(world));
         world.AssertClean();
     }
 
@@ -44,16 +44,16 @@ public sealed class StreamTests
         await using var world = World.Start();
         var client = world.Login();
         world.Database.Stall(true);
-        client.SendQuery("echo " + new string('x', Size));
+        client.SendQuery("echo " + new string('x', PayloadBytes));
         world.AdvanceSeconds(1);
-        Assert.InRange(Rented(world), 1, MaxBlocks);
+        Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
         Assert.Equal(0, client.ResponseCount);
 
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal(Size, client.ReadResponse().Row.Length);
-        Assert.Equal(0, Rented(world));
+        Assert.Equal(PayloadBytes, client.ReadResponse().Row.Length);
+        Assert.Equal(0, CountRentedBlocks(world));
         world.AssertClean();
     }
 
@@ -62,15 +62,15 @@ public sealed class StreamTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Pause();
+        client.PauseReading();
         client.SendQuery("copy out 8192 1024");
         world.Run();
-        Assert.InRange(Rented(world), 1, MaxBlocks);
+        Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
 
-        client.Resume();
+        client.ResumeReading();
         world.Run();
 
-        Assert.Equal(Size, client.ReadResponse().CopyBytes);
+        Assert.Equal(PayloadBytes, client.ReadResponse().CopyBytes);
         world.AssertClean();
     }
 
@@ -86,12 +86,12 @@ public sealed class StreamTests
             client.Send(output => FrontendMessages.WriteCopyData(output, new byte[1024]));
         client.Send(FrontendMessages.WriteCopyDone);
         world.Run();
-        Assert.InRange(Rented(world), 1, MaxBlocks);
+        Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
 
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal($"COPY {Size}", client.ReadResponse().Tag);
+        Assert.Equal($"COPY {PayloadBytes}", client.ReadResponse().Tag);
         world.AssertClean();
     }
 
@@ -100,8 +100,8 @@ public sealed class StreamTests
     {
         await using var world = World.Start("default_pool_size = 2");
         var (nonReader, other) = (world.Login(), world.Login());
-        nonReader.Pause();
-        nonReader.SendQuery($"rows 1 {Size}");
+        nonReader.PauseReading();
+        nonReader.SendQuery($"rows 1 {PayloadBytes}");
         world.Run();
         for (var i = 0; i < 10; i++)
             Assert.Equal($"{i}", other.Execute($"echo {i}").Row);
@@ -109,7 +109,7 @@ public sealed class StreamTests
         nonReader.Abort();
         world.Run();
 
-        Assert.Equal(0, Rented(world));
+        Assert.Equal(0, CountRentedBlocks(world));
         Assert.Single(world.Database.Backends);
         world.AssertClean();
     }
@@ -119,7 +119,7 @@ public sealed class StreamTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Pause();
+        client.PauseReading();
         for (var i = 0; i < 200; i++)
         {
             client.SendQuery("rows 10 10000");
@@ -127,8 +127,8 @@ public sealed class StreamTests
         }
 
         world.Run();
-        Assert.InRange(Rented(world), 1, MaxBlocks);
-        client.Resume();
+        Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
+        client.ResumeReading();
         world.Run();
 
         Assert.Equal(400, client.ResponseCount);
@@ -142,9 +142,10 @@ public sealed class StreamTests
         for (var i = 0; i < 200; i++)
             world.Login().Execute("echo once");
 
-        Assert.Equal(0, Rented(world));
+        Assert.Equal(0, CountRentedBlocks(world));
         world.AssertClean();
     }
 
-    private static int Rented(World world) => world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount);
+    private static int CountRentedBlocks(World world) =>
+        world.Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount);
 }

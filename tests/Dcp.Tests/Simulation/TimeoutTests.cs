@@ -19,7 +19,7 @@ public sealed class TimeoutTests
         three.SendQuery("echo three");
         world.AdvanceSeconds(1.7);
 
-        Assert.Equal(("53300", "query_wait_timeout"), (two.Fatal?.SqlState, two.Fatal?.Message));
+        Assert.Equal(("53300", "query_wait_timeout"), (two.FatalError?.SqlState, two.FatalError?.Message));
         Assert.Empty(world.Database.GetExecuted("echo two"));
         Assert.Equal("slept", one.ReadResponse().Row);
         Assert.Equal("three", three.ReadResponse().Row);
@@ -33,15 +33,15 @@ public sealed class TimeoutTests
         await using var world = World.Start("query_wait_timeout = 2");
         var client = world.Login();
         client.Execute("echo in");
-        world.Database.Rejection = ErrorFields.Fatal("53300", "too many connections for role \"alice\"");
-        world.Pool().Pool.CloseAll("the test wants none");
+        world.Database.LoginError = ErrorFields.Fatal("53300", "too many connections for role \"alice\"");
+        world.PoolStats().Pool.CloseAll("the test wants none");
         client.SendQuery("echo out");
         world.AdvanceSeconds(3);
 
-        Assert.Equal("query_wait_timeout", client.Fatal?.Message);
+        Assert.Equal("query_wait_timeout", client.FatalError?.Message);
         Assert.Equal(
             "The pooler's last login to the database failed: too many connections for role \"alice\"",
-            client.Fatal?.Detail
+            client.FatalError?.Detail
         );
         world.AssertClean();
     }
@@ -64,7 +64,7 @@ public sealed class TimeoutTests
         Assert.Equal("slept", one.ReadResponse().Row);
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal(("25P03", "idle transaction timeout"), (one.Fatal?.SqlState, one.Fatal?.Message));
+        Assert.Equal(("25P03", "idle transaction timeout"), (one.FatalError?.SqlState, one.FatalError?.Message));
         Assert.True(one.IsClosed);
         Assert.False(other.IsClosed);
         Assert.Empty(world.Database.Backends);
@@ -82,7 +82,7 @@ public sealed class TimeoutTests
         client.SendBytes(MessageBytes.From(output => FrontendMessages.WriteQuery(output, "echo no"))[..bytes]);
         world.AdvanceSeconds(3);
 
-        Assert.Equal("25P03", client.Fatal?.SqlState);
+        Assert.Equal("25P03", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -101,24 +101,24 @@ public sealed class TimeoutTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal(("57P05", "client_idle_timeout"), (client.Fatal?.SqlState, client.Fatal?.Message));
-        Assert.Equal(1, world.Pool().Idle);
+        Assert.Equal(("57P05", "client_idle_timeout"), (client.FatalError?.SqlState, client.FatalError?.Message));
+        Assert.Equal(1, world.PoolStats().Idle);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(10)]
-    public async Task A_client_that_does_not_log_in_is_disconnected_after_client_login_timeout(int sent)
+    public async Task A_client_that_does_not_log_in_is_disconnected_after_client_login_timeout(int sentBytes)
     {
         await using var world = World.Start("client_login_timeout = 4");
         var client = world.Connect();
-        client.SendBytes(MessageBytes.Startup("alice", "app")[..sent]);
+        client.SendBytes(MessageBytes.Startup("alice", "app")[..sentBytes]);
         world.AdvanceSeconds(3.9);
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(0.4);
 
-        Assert.Equal("client_login_timeout", client.Fatal?.Message);
+        Assert.Equal("client_login_timeout", client.FatalError?.Message);
         Assert.True(client.IsClosed);
         world.AssertClean();
     }
@@ -131,7 +131,7 @@ public sealed class TimeoutTests
         client.SendBytes(MessageBytes.Startup("alice", "app"));
         world.AdvanceSeconds(4.3);
 
-        Assert.Equal("client_login_timeout", client.Fatal?.Message);
+        Assert.Equal("client_login_timeout", client.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -143,7 +143,7 @@ public sealed class TimeoutTests
         var client = world.BeginLogin();
         world.AdvanceSeconds(4.3);
 
-        Assert.Equal("client_login_timeout", client.Fatal?.Message);
+        Assert.Equal("client_login_timeout", client.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -158,7 +158,7 @@ public sealed class TimeoutTests
         client.SendQuery("sleep 2500");
         world.AdvanceSeconds(2.3);
 
-        Assert.Equal(("57014", "query timeout"), (client.Fatal?.SqlState, client.Fatal?.Message));
+        Assert.Equal(("57014", "query timeout"), (client.FatalError?.SqlState, client.FatalError?.Message));
         Assert.Empty(world.Database.Backends);
         world.AssertClean();
     }
@@ -176,12 +176,12 @@ public sealed class TimeoutTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(2.2);
 
-        Assert.Equal("57014", client.Fatal?.SqlState);
+        Assert.Equal("57014", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task An_error_of_the_pooler_s_is_not_put_into_a_message_of_the_server_s()
+    public async Task A_timeout_error_is_not_inserted_into_a_partial_server_message()
     {
         await using var world = World.Start("query_timeout = 2");
         var client = world.Login();
@@ -191,7 +191,7 @@ public sealed class TimeoutTests
         world.AdvanceSeconds(3);
 
         Assert.True(client.IsClosed);
-        Assert.Null(client.Fatal);
+        Assert.Null(client.FatalError);
         Assert.True(client.HasPartialMessage(7));
         world.AssertClean();
     }

@@ -26,9 +26,17 @@ public sealed class TransactionRetryTests
         Assert.Equal("second", Execute(world, client, "echo second", isExtended).Row);
         Assert.Equal("COMMIT", Execute(world, client, "commit", isExtended).Tag);
 
-        string[] run = ["begin", "echo first", "update one 2"];
+        string[] attemptStatements = ["begin", "echo first", "update one 2"];
         Assert.Equal(
-            [.. run, "ROLLBACK", .. run, "ROLLBACK", .. run, "echo second", "commit"],
+            [
+                .. attemptStatements,
+                "ROLLBACK",
+                .. attemptStatements,
+                "ROLLBACK",
+                .. attemptStatements,
+                "echo second",
+                "commit",
+            ],
             world.Database.GetExecuted("").Where(sql => !sql.StartsWith("SELECT", StringComparison.Ordinal))
         );
         Assert.Equal((2, 1, 0), GetRetryCounts(world));
@@ -38,7 +46,7 @@ public sealed class TransactionRetryTests
     [Theory]
     [InlineData(3, "COMMIT", null)]
     [InlineData(4, null, "40001")]
-    public async Task A_commit_that_fails_is_the_transactions_failure(int failures, string? tag, string? error)
+    public async Task A_failed_commit_retries_the_whole_transaction(int failures, string? tag, string? error)
     {
         await using var world = Start(ThreeRetries);
         world.Database.FailingCommits = failures;
@@ -59,10 +67,7 @@ public sealed class TransactionRetryTests
     [Theory]
     [InlineData("update one 1", TransactionStatus.Failed)]
     [InlineData("commit", TransactionStatus.Idle)]
-    public async Task Another_response_than_before_leaves_the_failure_to_the_client(
-        string last,
-        TransactionStatus status
-    )
+    public async Task A_replay_with_different_results_returns_the_original_error(string last, TransactionStatus status)
     {
         await using var world = Start(ThreeRetries);
         world.Database.FailingCommits = last == "commit" ? 1 : 0;
@@ -104,7 +109,7 @@ public sealed class TransactionRetryTests
 
     /// <summary>A statement with a name outlives the transaction in which it was prepared.</summary>
     [Fact]
-    public async Task Statements_that_were_prepared_within_it_are_prepared_once_more()
+    public async Task Statements_prepared_in_a_replayed_transaction_stay_usable()
     {
         await using var world = Start(ThreeRetries);
         var client = world.Login();
@@ -141,7 +146,7 @@ public sealed class TransactionRetryTests
     [InlineData("rows 100 1000", "a long answer")]
     [InlineData("copy out 10 10", "a copy")]
     [InlineData("LONG", "a long request")]
-    public async Task A_transaction_that_cannot_be_kept_is_not_retried(string sql, string reason)
+    public async Task A_transaction_that_cannot_be_recorded_is_not_retried(string sql, string reason)
     {
         await using var world = Start(ThreeRetries);
         var client = world.Login();
@@ -161,14 +166,14 @@ public sealed class TransactionRetryTests
             new WorldOptions
             {
                 Databases = "app = host=10.0.0.1\nother = host=10.0.0.1 retry_transactions=1",
-                Users = "alice = retry_transactions=2\nbob = retry_transactions=0",
+                UserEntries = "alice = retry_transactions=2\nbob = retry_transactions=0",
             }
         );
-        Assert.Equal(("UPDATE 1", 2), Try("alice", "app", 2));
-        Assert.Equal(("40001", 0), Try("bob", "other", 1));
+        Assert.Equal(("UPDATE 1", 2), RunTransaction("alice", "app", 2));
+        Assert.Equal(("40001", 0), RunTransaction("bob", "other", 1));
         world.AssertClean();
 
-        (string, long) Try(string user, string database, int failures)
+        (string, long) RunTransaction(string user, string database, int failures)
         {
             var client = world.Login(user, database);
             Execute(world, client, "begin");
@@ -214,7 +219,7 @@ public sealed class TransactionRetryTests
             world.Database.Backends[0].Kill(null);
         world.AdvanceSeconds(0.2);
         if (!isClient)
-            Assert.Equal(SqlState.ConnectionFailure, client.Fatal?.SqlState);
+            Assert.Equal(SqlState.ConnectionFailure, client.FatalError?.SqlState);
         Assert.Equal("fine", world.Login().Execute("echo fine").Row);
         world.AssertClean();
     }

@@ -24,7 +24,7 @@ internal sealed class World : IAsyncDisposable
 
     private readonly TempFolder _folder = new();
     private readonly List<SimClient> _clients = [];
-    private readonly string _file;
+    private readonly string _configPath;
 
     private World(WorldOptions options)
     {
@@ -40,10 +40,10 @@ internal sealed class World : IAsyncDisposable
             }
         );
         Database = new ScriptedDatabase(Network, s_databaseEndPoint);
-        _file = WriteFile(options);
-        var (config, problems) = ConfigLoader.Load(_file);
+        _configPath = WriteConfigFiles(options);
+        var (config, problems) = ConfigLoader.Load(_configPath);
         Assert.True(config is not null, string.Join('\n', problems));
-        Pooler = new Pooler(config, options.Faults?.Invoke(Network) ?? Network, Log, _file);
+        Pooler = new Pooler(config, options.WrapTransport?.Invoke(Network) ?? Network, Log, _configPath);
     }
 
     internal MemoryTransport Network { get; }
@@ -59,8 +59,8 @@ internal sealed class World : IAsyncDisposable
 
     internal PoolSet Pools => Pooler.Host.Pools;
 
-    /// <summary>The pool of a database and user, which must exist.</summary>
-    internal PoolSnapshot Pool(string database = "app", string user = "alice") =>
+    /// <summary>Returns a snapshot of the pool of a database and user, which must exist.</summary>
+    internal PoolSnapshot PoolStats(string database = "app", string user = "alice") =>
         Pools.All.Single(pool => pool.Database.Name == database && pool.User.Name == user).Snapshot();
 
     internal static World Start(string settings = "") => Start(new WorldOptions { Settings = settings });
@@ -75,8 +75,9 @@ internal sealed class World : IAsyncDisposable
     }
 
     /// <summary>
-    /// A world whose reactors have threads of their own, so that they meet each other as in production. Time is real.
-    /// Clients and the database live on the reactor outside, and are used by <see cref="RunOutsideAsync"/> alone.
+    /// A world whose reactors have threads of their own, so that they race as in production. Time is real.
+    /// Clients and the database run on the test reactor, and are used through <see cref="RunOnTestReactorAsync"/>
+    /// alone.
     /// </summary>
     internal static async Task<World> StartThreadsAsync(WorldOptions options)
     {
@@ -86,8 +87,8 @@ internal sealed class World : IAsyncDisposable
         return world;
     }
 
-    /// <summary>Runs an async method on the reactor outside, in a world with threads.</summary>
-    internal Task RunOutsideAsync(Func<Task> work)
+    /// <summary>Runs an async method on the test reactor, in a world with threads.</summary>
+    internal Task RunOnTestReactorAsync(Func<Task> work)
     {
         TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Network.TestReactor.Post(() => started.SetResult(work()));
@@ -102,7 +103,7 @@ internal sealed class World : IAsyncDisposable
 
     internal void AdvanceSeconds(double seconds) => Advance(TimeSpan.FromSeconds(seconds));
 
-    /// <summary>A network connection to the pooler, that has said nothing yet.</summary>
+    /// <summary>Opens a connection to the pooler without sending anything.</summary>
     internal SimClient Connect()
     {
         var client = TryConnect();
@@ -131,13 +132,13 @@ internal sealed class World : IAsyncDisposable
         Run();
         client!.LogIn("alice", "app", Password);
         Run();
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         return client;
 
         async Task OpenAsync() => client = await ConnectAsync(s_databaseEndPoint);
     }
 
-    /// <summary>As <see cref="Connect"/>, for async methods on the reactor outside. Null: refused.</summary>
+    /// <summary>As <see cref="Connect"/>, for async methods on the test reactor. Returns null if refused.</summary>
     internal Task<SimClient?> ConnectAsync() => ConnectAsync(PoolerEndPoint);
 
     private async Task<SimClient?> ConnectAsync(IPEndPoint endPoint)
@@ -150,10 +151,10 @@ internal sealed class World : IAsyncDisposable
         return client;
     }
 
-    /// <summary>A peer that sends bytes of its own.</summary>
+    /// <summary>Opens a connection on which the test sends raw bytes.</summary>
     internal MemoryPeer ConnectRaw() => MemoryPeer.Connect(Network, PoolerEndPoint);
 
-    /// <summary>Connects and sends the startup packet; whether that leads to anything is left open.</summary>
+    /// <summary>Connects and sends the startup packet; does not assert that the login succeeds.</summary>
     internal SimClient BeginLogin(
         string user = "alice",
         string database = "app",
@@ -174,11 +175,11 @@ internal sealed class World : IAsyncDisposable
     )
     {
         var client = BeginLogin(user, database, parameters);
-        Assert.True(client.IsReady, $"not logged in: {client.Fatal}");
+        Assert.True(client.IsLoggedIn, $"not logged in: {client.FatalError}");
         return client;
     }
 
-    /// <summary>So many clients hold a server at once, and give it back.</summary>
+    /// <summary>Lets this many clients each hold a server at the same time, then disconnects them.</summary>
     internal void OccupyServers(int count)
     {
         SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => Login())];
@@ -204,14 +205,14 @@ internal sealed class World : IAsyncDisposable
     /// <summary>Writes the file again and lets the pooler reload it.</summary>
     internal IReadOnlyList<ConfigProblem>? Reload(WorldOptions options)
     {
-        WriteFile(options);
+        WriteConfigFiles(options);
         var problems = Pooler.Reload();
         Run();
         return problems;
     }
 
     /// <summary>
-    /// Disconnects all clients, and checks that nothing is left: no client, no server, no place under a limit, no block
+    /// Disconnects all clients, and checks that nothing is left: no client, no server, no slot under a limit, no block
     /// of memory.
     /// </summary>
     internal void AssertClean()
@@ -223,14 +224,21 @@ internal sealed class World : IAsyncDisposable
         Assert.Equal(0, Pooler.Host.ClientCount);
         foreach (var pool in Pools.All)
         {
-            var now = pool.Snapshot();
+            var snapshot = pool.Snapshot();
             Assert.Equal(
                 (0, 0, 0, 0, 0, 0),
-                (pool.ClientCount, now.Waiting, now.Login, now.Active, now.Tested, now.BeingCanceled)
+                (
+                    pool.ClientCount,
+                    snapshot.Waiting,
+                    snapshot.Login,
+                    snapshot.Active,
+                    snapshot.Tested,
+                    snapshot.BeingCanceled
+                )
             );
         }
 
-        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Assert.All(Pools.All, pool => Assert.Empty(pool.Snapshot().Listening));
         Assert.Equal(0, Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.Subscriptions)));
         foreach (var pool in Pools.All)
@@ -241,7 +249,7 @@ internal sealed class World : IAsyncDisposable
         Assert.All(Pooler.Host.Registry.Databases, database => Assert.Equal(0, database.ServerLimit.Count));
         Assert.All(Pooler.Host.Registry.Accounts, account => Assert.Equal(0, account.ServerLimit.Count));
         Assert.Empty(Database.Backends);
-        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.ConnectionCount));
         Database.ThrowIfFaulted();
         Assert.DoesNotContain(Log.Lines, line => line.Contains("internal error", StringComparison.Ordinal));
@@ -255,7 +263,7 @@ internal sealed class World : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string WriteFile(WorldOptions options)
+    private string WriteConfigFiles(WorldOptions options)
     {
         _folder.Write(
             "users.txt",
@@ -267,7 +275,7 @@ internal sealed class World : IAsyncDisposable
             [databases]
             {options.Databases}
             [users]
-            {options.Users}
+            {options.UserEntries}
             [pgbouncer]
             listen_addr = {s_poolerEndPoint.Address}
             listen_port = {s_poolerEndPoint.Port}

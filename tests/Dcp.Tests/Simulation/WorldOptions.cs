@@ -12,7 +12,7 @@ internal sealed record WorldOptions
     internal string Databases { get; init; } = "app = host=10.0.0.1\nother = host=10.0.0.1";
 
     /// <summary>Lines of [users].</summary>
-    internal string Users { get; init; } = "";
+    internal string UserEntries { get; init; } = "";
 
     /// <summary>Users of the pooler and their secrets.</summary>
     internal Dictionary<string, string> Userlist { get; init; } =
@@ -32,5 +32,5 @@ internal sealed record WorldOptions
     internal int PipeCapacity { get; init; } = 16 * 1024;
 
     /// <summary>Puts faults between the pooler and its network.</summary>
-    internal Func<Transport, Transport>? Faults { get; init; }
+    internal Func<Transport, Transport>? WrapTransport { get; init; }
 }

@@ -45,7 +45,7 @@ public sealed class CustomSettingNamesTests
     }
 
     [Fact]
-    public void A_setting_beyond_the_limit_of_names_is_hidden()
+    public void A_setting_beyond_the_name_limit_is_flagged_as_unknown()
     {
         for (var i = 0; i < CustomSettingNames.MaxCount; i++)
             Assert.True(_names.TryAdd($"app.n{i}"));
@@ -55,8 +55,12 @@ public sealed class CustomSettingNamesTests
         Assert.Equal("Settings, UnknownSettingName", GetEffects("do $$begin set app.other = 1; end$$"));
         Assert.False(_names.IsMissingFunctionSettings);
 
-        var defined = Analyze("create function f() language sql as 'select set_config(''app.other'', ''1'', false)'");
-        Assert.True(Assert.Single(defined.Details!.SchemaChanges).Effects.HasFlag(StateEffects.UnknownSettingName));
+        var functionAnalysis = Analyze(
+            "create function f() language sql as 'select set_config(''app.other'', ''1'', false)'"
+        );
+        Assert.True(
+            Assert.Single(functionAnalysis.Details!.SchemaChanges).Effects.HasFlag(StateEffects.UnknownSettingName)
+        );
         _names.AddFromFunction("app.other");
         Assert.True(_names.IsMissingFunctionSettings);
         Assert.Equal(CustomSettingNames.MaxCount, _names.All.Count);
@@ -73,9 +77,9 @@ public sealed class CustomSettingNamesTests
         Assert.Single(_names.All);
     }
 
-    /// <summary>A name that is missing would never be asked for: the next client would have its value.</summary>
+    /// <summary>A lost name would never be probed, so its value would leak to the next client.</summary>
     [Fact]
-    public void Names_that_come_at_once_are_all_kept()
+    public void Concurrently_added_names_are_all_kept()
     {
         for (var round = 0; round < 50; round++)
         {
@@ -86,7 +90,7 @@ public sealed class CustomSettingNamesTests
     }
 
     [Fact]
-    public void A_name_that_the_database_reads_differently_is_hidden()
+    public void A_name_that_the_database_reads_differently_is_flagged_as_unknown()
     {
         Assert.True(Analyze($"set app.{new string('a', 64)} = 1").AllEffects.HasFlag(StateEffects.UnknownSettingName));
         Assert.True(

@@ -4,7 +4,7 @@ namespace Dcp.Tests.Sql;
 
 public sealed class DdlReaderTests
 {
-    private static readonly SchemaEffects s_names = new TestSchema()
+    private static readonly SchemaEffects s_schema = new TestSchema()
         .AddFunction("noisy", "begin listen a; end")
         .BuildEffects();
 
@@ -19,7 +19,7 @@ public sealed class DdlReaderTests
     [InlineData("create function a() returns int language c as 'library'", "a", "Unknown")]
     public void A_change_of_the_schema_names_its_targets(string sql, string targets, string effects)
     {
-        var change = Assert.Single(TestSchema.Analyze(sql, s_names).Details!.SchemaChanges);
+        var change = Assert.Single(TestSchema.Analyze(sql, s_schema).Details!.SchemaChanges);
 
         Assert.Equal(targets.Split(' ').Select(NameKey.From).Order(), change.Targets.Order());
         Assert.Equal(effects, change.Effects.ToString());
@@ -30,13 +30,13 @@ public sealed class DdlReaderTests
     [InlineData("create view a as select fresh()")]
     [InlineData("create temp view a as select noisy()")]
     [InlineData("create function pg_temp.a() returns void language sql as 'listen b'")]
-    public void A_change_puts_only_its_targets_in_doubt(string sql)
+    public void A_schema_change_makes_only_its_targets_effects_unknown(string sql)
     {
-        var analysis = TestSchema.Analyze(sql, s_names);
-        var names = s_names.With(Assert.Single(analysis.Details!.SchemaChanges));
+        var analysis = TestSchema.Analyze(sql, s_schema);
+        var changedSchema = s_schema.With(Assert.Single(analysis.Details!.SchemaChanges));
 
-        Assert.Equal(StateEffects.Unknown, TestSchema.Analyze("select * from a", names).IndirectEffects);
-        Assert.True(TestSchema.Analyze("select * from b", names).IsPlain);
+        Assert.Equal(StateEffects.Unknown, TestSchema.Analyze("select * from a", changedSchema).IndirectEffects);
+        Assert.True(TestSchema.Analyze("select * from b", changedSchema).IsPlain);
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class DdlReaderTests
     )]
     public void A_temporary_object_concerns_only_its_own_client(string sql, string effects)
     {
-        var analysis = TestSchema.Analyze(sql, s_names);
+        var analysis = TestSchema.Analyze(sql, s_schema);
 
         Assert.Equal(effects, analysis.AllEffects.ToString());
         Assert.False(analysis.HasAny(SqlTraits.ChangesSchema));

@@ -13,15 +13,15 @@ public sealed class LargeObjectsTests
     [InlineData(2880, false)] // pg_advisory_lock
     [InlineData(0, false)]
     [InlineData(-952, false)]
-    public void Calls_of_large_object_functions_are_recognised(int function, bool expected)
+    public void Calls_of_large_object_functions_are_recognised(int functionOid, bool expected)
     {
         var body = new byte[sizeof(int) * 2];
-        BinaryPrimitives.WriteInt32BigEndian(body, function);
+        BinaryPrimitives.WriteInt32BigEndian(body, functionOid);
         Assert.Equal(expected, LargeObjects.IsLargeObjectCall(body));
     }
 
     [Fact]
-    public void A_message_that_is_too_short_calls_none()
+    public void A_truncated_message_is_not_a_large_object_call()
     {
         Assert.False(LargeObjects.IsLargeObjectCall([]));
         Assert.False(LargeObjects.IsLargeObjectCall([0, 3, 184]));

@@ -16,9 +16,9 @@ public sealed class ParseDependencyTests
     [InlineData("select $t$today$t$", "Literals, Clock")]
     [InlineData("select 'no'\n'w'", "Literals, Clock")]
     [InlineData(@"select U&'n\006fw'", "Literals, Clock")]
-    public void A_text_depends_on_what_its_tokens_need(string sql, string expected)
+    public void Parse_dependencies_are_derived_from_the_SQL_tokens(string sql, string expected)
     {
-        // One parameter type, whose number is not ASCII.
+        // The body ends with one parameter type, whose OID contains a non-ASCII byte.
         byte[] body = [.. Encoding.UTF8.GetBytes(sql), 0, 0, 1, 0, 0, 4, 0xA0];
 
         Assert.Equal(expected, ParseDependencyScan.Find(body, LexerRules.Standard).ToString());

@@ -51,27 +51,28 @@ public sealed class PrimaryKeywordScannerTests
     [InlineData("last_value")]
     public void Finds_the_word_wherever_it_is(string word)
     {
-        Assert.False(MayBeIn(Filler));
+        Assert.False(MayContainKeyword(Filler));
         for (var length = 0; length <= Filler.Length; length++)
         {
-            Assert.True(MayBeIn($"{Filler[..length]} {word} {Filler}"));
-            Assert.True(MayBeIn($"{Filler[..length]} {word}"));
-            Assert.False(MayBeIn($"{Filler[..length]}a{word} {Filler}"));
+            Assert.True(MayContainKeyword($"{Filler[..length]} {word} {Filler}"));
+            Assert.True(MayContainKeyword($"{Filler[..length]} {word}"));
+            Assert.False(MayContainKeyword($"{Filler[..length]}a{word} {Filler}"));
         }
     }
 
     [Fact]
-    public void A_text_without_marks_is_a_read_word_by_word() =>
+    public void Without_a_keyword_match_the_full_analysis_never_requires_the_primary() =>
         Gen.Int[0, s_words.Length - 1]
             .Array[0, 12]
             .Select(words => $"select {string.Concat(words.Select(word => s_words[word]))}\0")
             .Seeded()
             .Sample(text =>
-                MayBeIn(text)
+                MayContainKeyword(text)
                 || !SqlAnalyzer
-                    .Analyze(Encoding.UTF8.GetBytes(text), default, TestSchema.Trusting)
+                    .Analyze(Encoding.UTF8.GetBytes(text), default, TestSchema.TrustingEffects)
                     .HasAny(SqlTraits.RequiresPrimary)
             );
 
-    private static bool MayBeIn(string text) => PrimaryKeywordScanner.MayContain(Encoding.UTF8.GetBytes(text));
+    private static bool MayContainKeyword(string text) =>
+        PrimaryKeywordScanner.MayContain(Encoding.UTF8.GetBytes(text));
 }

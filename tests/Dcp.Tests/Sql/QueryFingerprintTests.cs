@@ -6,7 +6,7 @@ namespace Dcp.Tests.Sql;
 
 public sealed class QueryFingerprintTests
 {
-    /// <summary>Constants of every form; each has the text that must not be seen.</summary>
+    /// <summary>Constants of every form. "zqx" marks text that must not appear in a fingerprint.</summary>
     private static readonly string[] s_constants =
     [
         "'zqx'",
@@ -42,28 +42,29 @@ public sealed class QueryFingerprintTests
     [InlineData("select 'not ended", "select ?")]
     [InlineData("select \"not ended", "select...")]
     [InlineData("select 'a\\' or secret", "select ?...")]
-    public void A_statement_has_a_shape(string sql, string shape) => Assert.Equal(shape, Shape(sql));
+    public void A_statement_has_the_expected_fingerprint(string sql, string fingerprint) =>
+        Assert.Equal(fingerprint, Fingerprint(sql));
 
     [Fact]
-    public void Values_do_not_change_the_shape_and_are_not_in_it() =>
+    public void Values_neither_change_nor_appear_in_the_fingerprint() =>
         Gen.Select(OneOf(s_constants), OneOf(s_constants), OneOf(s_constants).Array[1, 9])
             .Seeded()
             .Sample(
                 (one, other, list) =>
                 {
-                    var shape = Shape(
+                    var fingerprint = Fingerprint(
                         $"select f({one}) from t where a = {other} and b in ({string.Join(", ", list)}) limit {one}"
                     );
 
                     Assert.Equal(
                         "select f(?) from t where a = ? and b in (?) limit ?",
-                        shape.Replace("- ?", "?").Replace("+ ?", "?")
+                        fingerprint.Replace("- ?", "?").Replace("+ ?", "?")
                     );
                 }
             );
 
     [Fact]
-    public void Blanks_comments_and_capitals_do_not_change_the_shape()
+    public void Whitespace_comments_and_case_do_not_change_the_fingerprint()
     {
         string[] blanks = [" ", "\n", "\t ", " /* 1 ' */ ", "--'\n"];
         string[] words = ["select", "a", ",", "b", "from", "t", "where", "a", "=", "'x'"];
@@ -75,28 +76,28 @@ public sealed class QueryFingerprintTests
                     var sql = string.Concat(
                         words.Select((word, i) => (isUpper[i] ? word.ToUpperInvariant() : word) + between[i])
                     );
-                    return Shape(sql) == "select a, b from t where a = ?";
+                    return Fingerprint(sql) == "select a, b from t where a = ?";
                 }
             );
     }
 
     [Fact]
-    public void Any_bytes_have_a_shape_that_fits() =>
+    public void The_fingerprint_of_any_bytes_fits_its_buffer() =>
         Gen.Select(
                 Gen.OneOf(Gen.Byte.Array[0, 300], OneOf("'\"$a1.-+e/*?,()\\ "u8.ToArray()).Array[0, 300]),
                 Gen.Int[3, 60]
             )
             .Seeded()
             .Sample(
-                (sql, buffer) =>
+                (sql, bufferLength) =>
                 {
-                    var text = QueryFingerprint.ToText(QueryFingerprint.Write(sql, new byte[buffer]));
+                    var text = QueryFingerprint.ToText(QueryFingerprint.Write(sql, new byte[bufferLength]));
                     Assert.DoesNotContain(text, char.IsControl);
-                    Assert.True(text.Length <= buffer);
+                    Assert.True(text.Length <= bufferLength);
                 }
             );
 
-    /// <summary>Were the time to grow with the square of the text, each of these would take minutes.</summary>
+    /// <summary>With quadratic running time, each of these would take minutes.</summary>
     [Theory]
     [InlineData("$1 ")]
     [InlineData("$a")]
@@ -107,14 +108,14 @@ public sealed class QueryFingerprintTests
     [InlineData("1e+")]
     [InlineData("1,")]
     [InlineData("(1),")]
-    public void A_long_text_is_handled(string part)
+    public void A_long_text_takes_linear_time(string part)
     {
         var sql = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(part, 1_000_000)));
 
         Assert.InRange(QueryFingerprint.Write(sql, new byte[1 << 22]).Length, 0, 1 << 22);
     }
 
-    /// <summary>Else a bulk INSERT would have another shape for each number of rows.</summary>
+    /// <summary>Otherwise a bulk INSERT would have a different fingerprint for each number of rows.</summary>
     [Fact]
     public void Only_the_beginning_of_a_long_text_is_read_and_a_list_may_end_anywhere()
     {
@@ -123,8 +124,8 @@ public sealed class QueryFingerprintTests
             for (var count = 500; count < 520; count++)
             {
                 var sql = $"insert into t (a, b) values {string.Concat(Enumerable.Repeat(row, count))}(1, 'a')";
-                var shape = QueryFingerprint.WritePrefix(Encoding.UTF8.GetBytes(sql), new byte[1000]);
-                Assert.Equal("insert into t (a, b) values...", QueryFingerprint.ToText(shape));
+                var fingerprint = QueryFingerprint.WritePrefix(Encoding.UTF8.GetBytes(sql), new byte[1000]);
+                Assert.Equal("insert into t (a, b) values...", QueryFingerprint.ToText(fingerprint));
             }
         }
     }
@@ -139,7 +140,8 @@ public sealed class QueryFingerprintTests
     [InlineData("select E'a'\n'\\'', 'zqx'")]
     [InlineData("select $a$ $b$ zqx $a$, 'zqx' -- zqx")]
     [InlineData("do $$begin perform zqx; end$$")]
-    public void No_value_is_shown(string sql) => Assert.DoesNotContain("zqx", Shape(sql), StringComparison.Ordinal);
+    public void No_value_is_shown(string sql) =>
+        Assert.DoesNotContain("zqx", Fingerprint(sql), StringComparison.Ordinal);
 
     [Fact]
     public void No_value_is_shown_after_a_character_that_ends_like_a_backslash()
@@ -150,6 +152,6 @@ public sealed class QueryFingerprintTests
 
     private static Gen<T> OneOf<T>(T[] choices) => Gen.Int[0, choices.Length - 1].Select(i => choices[i]);
 
-    private static string Shape(string sql) =>
+    private static string Fingerprint(string sql) =>
         QueryFingerprint.ToText(QueryFingerprint.Write(Encoding.UTF8.GetBytes(sql), new byte[1000]));
 }

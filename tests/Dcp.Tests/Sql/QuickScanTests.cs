@@ -110,7 +110,7 @@ public sealed class QuickScanTests
         LexerRules.Uncertain,
     ];
 
-    private static readonly SchemaEffects[] s_names =
+    private static readonly SchemaEffects[] s_schemas =
     [
         SchemaEffects.Untracked,
         SchemaEffects.CreateEmpty(null, routesReads: true),
@@ -132,12 +132,12 @@ public sealed class QuickScanTests
                 text =>
                 {
                     var sql = Encoding.UTF8.GetBytes(text);
-                    foreach (var names in s_names)
+                    foreach (var schema in s_schemas)
                     {
                         foreach (var rules in s_rules)
                         {
-                            if (QuickScan.TryAnalyze(sql, rules, names, out var quick))
-                                AssertSame(SqlAnalyzer.Analyze(sql, rules, names), quick, names);
+                            if (QuickScan.TryAnalyze(sql, rules, schema, out var quick))
+                                AssertSame(SqlAnalyzer.Analyze(sql, rules, schema), quick, schema);
                         }
                     }
                 },
@@ -149,20 +149,20 @@ public sealed class QuickScanTests
         Gen.Select(
                 s_texts,
                 Gen.OneOf(Gen.Byte, Gen.Char["\0;(.'$ f"].Select(letter => (byte)letter)).Array[0, 16],
-                Gen.Int[0, s_names.Length - 1]
+                Gen.Int[0, s_schemas.Length - 1]
             )
             .Seeded()
             .Sample(
-                (text, types, selector) =>
+                (text, types, schemaIndex) =>
                 {
-                    var names = s_names[selector];
+                    var schema = s_schemas[schemaIndex];
                     byte[] query = [.. Encoding.UTF8.GetBytes(text.Replace('\0', ' ')), 0];
                     var count = types.Length / sizeof(int);
                     byte[] parse = [.. query, 0, (byte)count, .. types.AsSpan(0, count * sizeof(int))];
                     AssertSame(
-                        SqlAnalysis.Analyze(query, default, names),
-                        SqlAnalysis.Analyze(parse, default, names),
-                        names
+                        SqlAnalysis.Analyze(query, default, schema),
+                        SqlAnalysis.Analyze(parse, default, schema),
+                        schema
                     );
                 },
                 iter: 20_000
@@ -181,7 +181,7 @@ public sealed class QuickScanTests
                         for (var last = -1; reader.Read(); last = reader.TokenEnd)
                             Assert.True(reader.TokenEnd > last);
 
-                        SqlAnalysis.Analyze(bytes, rules, s_names[^1]);
+                        SqlAnalysis.Analyze(bytes, rules, s_schemas[^1]);
                     }
 
                     SqlAnalyzer.AnalyzeFunction(bytes, null);
@@ -194,9 +194,9 @@ public sealed class QuickScanTests
                 iter: 20_000
             );
 
-    private static void AssertSame(SqlAnalysis expected, SqlAnalysis actual, SchemaEffects names)
+    private static void AssertSame(SqlAnalysis expected, SqlAnalysis actual, SchemaEffects schema)
     {
-        var ignored = names.RoutesReads ? SqlTraits.None : SqlTraits.RequiresPrimary;
+        var ignored = schema.RoutesReads ? SqlTraits.None : SqlTraits.RequiresPrimary;
         Assert.Equal(
             (expected.Effects, expected.IndirectEffects, expected.Traits | ignored),
             (actual.Effects, actual.IndirectEffects, actual.Traits | ignored)

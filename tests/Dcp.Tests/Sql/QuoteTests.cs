@@ -9,7 +9,8 @@ public sealed class QuoteTests
     [InlineData("A b", "\"A b\"")]
     [InlineData("a\";drop table t;\"", "\"a\"\";drop table t;\"\"\"")]
     [InlineData("", "\"\"")]
-    public void A_name_stays_one_name(string name, string expected) => Assert.Equal(expected, Quote.Identifier(name));
+    public void An_identifier_is_quoted_against_injection(string name, string expected) =>
+        Assert.Equal(expected, Quote.Identifier(name));
 
     [Theory]
     [InlineData("a", "'a'")]
@@ -18,6 +19,6 @@ public sealed class QuoteTests
     [InlineData(@"a\", @"E'a\\'")]
     [InlineData(@"\';drop table t;", @"E'\\'';drop table t;'")]
     [InlineData("", "''")]
-    public void A_text_stays_one_text_whatever_a_backslash_means(string text, string expected) =>
+    public void A_literal_is_quoted_safely_under_either_backslash_rule(string text, string expected) =>
         Assert.Equal(expected, Quote.Literal(text));
 }

@@ -6,7 +6,7 @@ namespace Dcp.Tests.Sql;
 /// <summary>Decisions by a statement's text whether a standby may run it.</summary>
 public sealed class ReadRoutingScanTests
 {
-    private static readonly SchemaEffects s_writers = new TestSchema()
+    private static readonly SchemaEffects s_schemaWithWriters = new TestSchema()
         .AddFunction("next_number", "begin update n set i = i + 1; end")
         .AddView("counted", "next_number")
         .BuildEffects(routesReads: true);
@@ -60,12 +60,12 @@ public sealed class ReadRoutingScanTests
     {
         TransactionStart expected = new(isReadOnly, isSerializable, isRepeatable);
         Assert.Equal(expected, TransactionStart.Parse(Encoding.UTF8.GetBytes(sql)));
-        // A statement of its own may say the same.
+        // A separate SET TRANSACTION gives the same modes.
         if (!sql.Contains("set", StringComparison.Ordinal) && expected != default)
-            Assert.Equal(expected, TransactionStart.ParseSet(Encoding.UTF8.GetBytes(AsSet(sql))));
+            Assert.Equal(expected, TransactionStart.ParseSet(Encoding.UTF8.GetBytes(ToSetTransaction(sql))));
     }
 
-    private static string AsSet(string begin) =>
+    private static string ToSetTransaction(string begin) =>
         "set transaction"
         + begin[begin.IndexOf(' ', StringComparison.Ordinal)..]
             .Replace(" work", "", StringComparison.OrdinalIgnoreCase)
@@ -78,7 +78,7 @@ public sealed class ReadRoutingScanTests
     [InlineData("begin something")]
     [InlineData("begin; set transaction read only; select 1")]
     [InlineData("begin; set work_mem = '1MB'")]
-    public void Other_texts_begin_no_transaction_or_more_than_that(string sql) =>
+    public void Anything_but_a_lone_BEGIN_is_not_parsed_as_a_transaction_start(string sql) =>
         Assert.Null(TransactionStart.Parse(Encoding.UTF8.GetBytes(sql)));
 
     [Theory]
@@ -87,14 +87,17 @@ public sealed class ReadRoutingScanTests
     [InlineData("set session characteristics as transaction read only")]
     [InlineData("set transaction_read_only = on")]
     [InlineData("begin read only")]
-    public void Other_texts_set_no_modes_or_more_than_that(string sql) =>
+    public void Anything_but_a_lone_SET_TRANSACTION_with_modes_is_not_parsed(string sql) =>
         Assert.Null(TransactionStart.ParseSet(Encoding.UTF8.GetBytes(sql)));
 
     [Fact]
-    public void Texts_that_differ_in_their_values_have_one_shape()
+    public void Texts_that_differ_only_in_values_have_the_same_fingerprint()
     {
-        Assert.Equal(GetShape("select f(1, 'a') from t"), GetShape("SELECT f(234, 'b c')  from T -- now"));
-        Assert.NotEqual(GetShape("select f(1) from t"), GetShape("select g(1) from t"));
+        Assert.Equal(
+            HashFingerprint("select f(1, 'a') from t"),
+            HashFingerprint("SELECT f(234, 'b c')  from T -- now")
+        );
+        Assert.NotEqual(HashFingerprint("select f(1) from t"), HashFingerprint("select g(1) from t"));
     }
 
     [Theory]
@@ -108,7 +111,7 @@ public sealed class ReadRoutingScanTests
         Assert.Equal(("select 1", standby), (Encoding.UTF8.GetString(rest), hint));
     }
 
-    private static bool IsRead(string sql) => TestSchema.Analyze(sql, s_writers).IsStandbyRead;
+    private static bool IsRead(string sql) => TestSchema.Analyze(sql, s_schemaWithWriters).IsStandbyRead;
 
-    private static ulong GetShape(string sql) => ReadRoutingScan.HashFingerprint(Encoding.UTF8.GetBytes(sql));
+    private static ulong HashFingerprint(string sql) => ReadRoutingScan.HashFingerprint(Encoding.UTF8.GetBytes(sql));
 }

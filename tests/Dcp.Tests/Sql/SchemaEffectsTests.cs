@@ -7,20 +7,20 @@ public sealed class SchemaEffectsTests
     private const string SetsTenant = "begin perform set_config('app.tenant', name, false); end";
     private const StateEffects NotResettable = StateEffects.Unknown | StateEffects.NotResettable;
 
-    private static readonly SchemaEffects s_names = Tenants
+    private static readonly SchemaEffects s_tenantSchema = NewTenantSchema
         .AddTrigger("Audit log", "set_tenant")
         .AddView("größe", "set_tenant")
         .AddView("set_tenant", "set_tenant")
         .AddCFunction("dblink_connect", "dblink")
         .BuildEffects();
 
-    private static readonly SchemaEffects s_functions = new TestSchema()
+    private static readonly SchemaEffects s_cFunctionSchema = new TestSchema()
         .AddCFunction("set_limit")
         .AddCFunction("dblink", "dblink")
         .AddCFunction("isn_weak")
         .BuildEffects();
 
-    private static TestSchema Tenants => new TestSchema().AddFunction("set_tenant", SetsTenant);
+    private static TestSchema NewTenantSchema => new TestSchema().AddFunction("set_tenant", SetsTenant);
 
     [Theory]
     [InlineData("select set_tenant('a')")]
@@ -33,7 +33,7 @@ public sealed class SchemaEffectsTests
     [InlineData("select * from größe")]
     [InlineData("select * from \"größe\"")]
     public void A_name_is_found_however_it_is_written(string sql) =>
-        Assert.Equal(StateEffects.Settings, GetEffects(s_names, sql));
+        Assert.Equal(StateEffects.Settings, GetEffects(s_tenantSchema, sql));
 
     [Theory]
     [InlineData("")]
@@ -47,7 +47,7 @@ public sealed class SchemaEffectsTests
     public void A_name_that_is_a_part_of_another_word_is_not_found(string sql) =>
         Assert.Equal(
             sql.Contains('(', StringComparison.Ordinal) ? StateEffects.Unknown : default,
-            GetEffects(s_names, sql)
+            GetEffects(s_tenantSchema, sql)
         );
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class SchemaEffectsTests
     [InlineData("select 1; select \"public\".\"User\".\"set_limit\", app.s_42.t.set_limit from t", "None")]
     [InlineData("insert into set_limits values (1), (2)", "None")]
     public void A_function_counts_where_it_is_called(string sql, string effects) =>
-        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_functions, sql));
+        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_cFunctionSchema, sql));
 
     [Theory]
     [InlineData("select enter('a')", "ChangesScope")]
@@ -79,35 +79,35 @@ public sealed class SchemaEffectsTests
     [InlineData("select enter from t", "None")]
     public void Effects_on_one_transaction_change_how_later_texts_are_read(string sql, string expected)
     {
-        var names = new TestSchema()
+        var schema = new TestSchema()
             .AddFunction("enter", "begin set local search_path = a; end")
             .AddTrigger("visit", "enter")
             .AddCFunction("set_limit")
             .BuildEffects();
-        Assert.Equal(expected, GetEffects(names, sql).ToString());
+        Assert.Equal(expected, GetEffects(schema, sql).ToString());
     }
 
     [Fact]
     public void A_function_is_found_however_short_its_name_is()
     {
-        var names = new TestSchema().AddCFunction("f").AddCFunction("of").AddFunction("g", "begin end").BuildEffects();
+        var schema = new TestSchema().AddCFunction("f").AddCFunction("of").AddFunction("g", "begin end").BuildEffects();
         foreach (var sql in (string[])["select f(1)", "select (1)+f(1)", "select a,of (1)", "select\tf\t(1)"])
-            Assert.Equal(StateEffects.Unknown, GetEffects(names, sql));
-        Assert.True(TestSchema.Analyze("select g(1) from f", names).IsPlain);
+            Assert.Equal(StateEffects.Unknown, GetEffects(schema, sql));
+        Assert.True(TestSchema.Analyze("select g(1) from f", schema).IsPlain);
     }
 
     [Fact]
     public void The_effects_of_several_names_are_combined()
     {
         const StateEffects both = StateEffects.Settings | StateEffects.Listens;
-        var names = Tenants
+        var schema = NewTenantSchema
             .AddFunction("l", "begin listen a; end")
             .AddTrigger("Audit log", "l")
             .AddView("a", "set_tenant")
             .AddView("A", "l")
             .BuildEffects();
-        Assert.Equal(both, GetEffects(names, "insert into \"Audit log\" select set_tenant('a')"));
-        Assert.Equal(both, GetEffects(names, "select a"));
+        Assert.Equal(both, GetEffects(schema, "insert into \"Audit log\" select set_tenant('a')"));
+        Assert.Equal(both, GetEffects(schema, "select a"));
     }
 
     [Theory]
@@ -116,29 +116,33 @@ public sealed class SchemaEffectsTests
     [InlineData("\" \"")]
     public void A_name_without_ASCII_letters_is_found(string name)
     {
-        var names = Tenants.AddView(name, "set_tenant").BuildEffects();
-        Assert.Equal(StateEffects.Settings, GetEffects(names, $"select * from {Quote.Identifier(name)}"));
-        Assert.Equal(StateEffects.None, GetEffects(names, "select 1"));
+        var schema = NewTenantSchema.AddView(name, "set_tenant").BuildEffects();
+        Assert.Equal(StateEffects.Settings, GetEffects(schema, $"select * from {Quote.Identifier(name)}"));
+        Assert.Equal(StateEffects.None, GetEffects(schema, "select 1"));
     }
 
     [Fact]
     public void A_name_with_escapes_may_be_any_function()
     {
-        foreach (var names in (SchemaEffects[])[Tenants.BuildEffects(), s_names, SchemaEffects.Untracked])
+        foreach (
+            var schema in (SchemaEffects[])[NewTenantSchema.BuildEffects(), s_tenantSchema, SchemaEffects.Untracked]
+        )
             Assert.Equal(
-                names == s_names ? NotResettable : StateEffects.Unknown,
-                GetEffects(names, """select U&"set\005Ftenant"('a')""")
+                schema == s_tenantSchema ? NotResettable : StateEffects.Unknown,
+                GetEffects(schema, """select U&"set\005Ftenant"('a')""")
             );
     }
 
-    /// <summary>An operator puts every statement in doubt. A reset is enough for that, but not for dblink.</summary>
+    /// <summary>
+    /// Any statement may use an operator with effects. A reset undoes those effects, but not dblink's.
+    /// </summary>
     [Fact]
-    public void Lasting_effects_are_found_although_every_statement_is_in_doubt()
+    public void Non_resettable_effects_are_found_although_an_operator_affects_every_statement()
     {
-        var names = Tenants.AddOperator("set_tenant").AddCFunction("dblink_connect", "dblink").BuildEffects();
+        var schema = NewTenantSchema.AddOperator("set_tenant").AddCFunction("dblink_connect", "dblink").BuildEffects();
 
-        Assert.Equal(StateEffects.Settings | NotResettable, GetEffects(names, "select dblink_connect('x')"));
-        Assert.Equal(StateEffects.Settings, GetEffects(names, "select 1"));
+        Assert.Equal(StateEffects.Settings | NotResettable, GetEffects(schema, "select dblink_connect('x')"));
+        Assert.Equal(StateEffects.Settings, GetEffects(schema, "select 1"));
     }
 
     [Theory]
@@ -150,16 +154,16 @@ public sealed class SchemaEffectsTests
     [InlineData("select dblink_connect('x')", "Unknown, NotResettable")]
     [InlineData("insert into t values (1)", "None")]
     public void A_tables_effect_on_writers_does_not_count_for_readers(string sql, string effects) =>
-        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_names, sql));
+        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_tenantSchema, sql));
 
     [Fact]
-    public void Lasting_effects_are_found_before_the_catalog_was_read()
+    public void Non_resettable_effects_are_found_before_the_catalog_was_read()
     {
-        var names = SchemaEffects.CreateUnknown(new CustomSettingNames());
-        Assert.Equal(StateEffects.None, GetEffects(names, ""));
-        Assert.Equal(StateEffects.Unknown, GetEffects(names, "select 1"));
-        Assert.Equal(StateEffects.Unknown, GetEffects(names, "select set_limit(0.9)"));
-        Assert.Equal(NotResettable | StateEffects.NotRestorable, GetEffects(names, "select isn_weak(true)"));
+        var schema = SchemaEffects.CreateUnknown(new CustomSettingNames());
+        Assert.Equal(StateEffects.None, GetEffects(schema, ""));
+        Assert.Equal(StateEffects.Unknown, GetEffects(schema, "select 1"));
+        Assert.Equal(StateEffects.Unknown, GetEffects(schema, "select set_limit(0.9)"));
+        Assert.Equal(NotResettable | StateEffects.NotRestorable, GetEffects(schema, "select isn_weak(true)"));
     }
 
     [Fact]
@@ -188,9 +192,9 @@ public sealed class SchemaEffectsTests
         "calls any_table, which runs dynamic SQL on any table, which writes to t, which calls set_tenant, which "
             + "sets app.tenant"
     )]
-    public void An_effect_reaches_all_that_use_it_with_its_reason(string sql, string reason)
+    public void An_effect_propagates_to_dependent_objects_with_its_reason(string sql, string reason)
     {
-        var names = Tenants
+        var schema = NewTenantSchema
             .AddFunction("a", "begin perform b(); end")
             .AddFunction("b", "begin perform a(), set_tenant('a'); end")
             .AddFunction("any_table", "begin execute format('delete from %I', name); end")
@@ -198,7 +202,7 @@ public sealed class SchemaEffectsTests
             .AddTrigger("t", "set_tenant")
             .AddTableView("over_t", "t")
             .BuildEffects();
-        var analysis = TestSchema.Analyze(sql, names);
+        var analysis = TestSchema.Analyze(sql, schema);
 
         Assert.Equal((StateEffects.None, StateEffects.Settings), (analysis.Effects, analysis.IndirectEffects));
         Assert.Equal(["app.tenant"], analysis.Details!.Settings);
@@ -210,20 +214,20 @@ public sealed class SchemaEffectsTests
     [InlineData("select distinct on (a) fresh(a) from t")]
     [InlineData("select 1 operator(pg_catalog.+) fresh(1)")]
     [InlineData("select * from t, fresh(a) as (b int)")]
-    public void An_unknown_function_is_in_doubt(string sql)
+    public void An_unknown_function_has_unknown_effects(string sql)
     {
-        var analysis = TestSchema.Analyze(sql, s_functions);
+        var analysis = TestSchema.Analyze(sql, s_cFunctionSchema);
         Assert.Equal(StateEffects.Unknown, analysis.AllEffects);
         Assert.Equal([NameKey.From("fresh")], analysis.Details!.UnknownCalls);
     }
 
     [Fact]
-    public void A_function_that_is_declared_harmless_passes_nothing_on() =>
+    public void A_function_declared_harmless_gives_its_callers_no_effects() =>
         Assert.Equal(
             StateEffects.None,
-            GetEffects(Tenants.AddView("v", "set_tenant").BuildEffects(harmless: "app.set_tenant"), "table v")
+            GetEffects(NewTenantSchema.AddView("v", "set_tenant").BuildEffects(harmless: "app.set_tenant"), "table v")
         );
 
-    private static StateEffects GetEffects(SchemaEffects names, string sql) =>
-        TestSchema.Analyze(sql, names).AllEffects;
+    private static StateEffects GetEffects(SchemaEffects schema, string sql) =>
+        TestSchema.Analyze(sql, schema).AllEffects;
 }

@@ -38,7 +38,7 @@ public sealed class SessionStepTests
     {
         var steps = TestSchema.Analyze(sql).Steps.ToArray().Where(step => step.IsLocal.GetBoolean(default) != false);
 
-        Assert.Equal(expected, string.Join(", ", steps.Select(Text)));
+        Assert.Equal(expected, string.Join(", ", steps.Select(Format)));
     }
 
     [Theory]
@@ -46,20 +46,44 @@ public sealed class SessionStepTests
     [InlineData(25, 2, 3)]
     [InlineData(16, 0, 3)]
     [InlineData(23, 0, 0)]
-    public void A_parameter_is_only_a_value_if_its_type_keeps_the_text(byte type, int value, int isLocal)
+    public void A_parameter_is_only_a_value_if_its_type_keeps_the_text(
+        byte typeOid,
+        int valueParameter,
+        int isLocalParameter
+    )
     {
-        byte[] parse = [.. "select set_config($1, $2::text, $3)\0"u8, 0, 3, 0, 0, 0, 25, 0, 0, 0, type, 0, 0, 0, type];
-        var step = Assert.Single(SqlAnalysis.Analyze(parse, default, TestSchema.Trusting).Steps.ToArray());
+        byte[] parse =
+        [
+            .. "select set_config($1, $2::text, $3)\0"u8,
+            0,
+            3,
+            0,
+            0,
+            0,
+            25,
+            0,
+            0,
+            0,
+            typeOid,
+            0,
+            0,
+            0,
+            typeOid,
+        ];
+        var step = Assert.Single(SqlAnalysis.Analyze(parse, default, TestSchema.TrustingEffects).Steps.ToArray());
 
-        Assert.Equal((1, value, isLocal), (step.Name.Parameter, step.Value.Parameter, step.IsLocal.Parameter));
+        Assert.Equal(
+            (1, valueParameter, isLocalParameter),
+            (step.Name.Parameter, step.Value.Parameter, step.IsLocal.Parameter)
+        );
     }
 
-    private static string Text(SessionStep step) =>
+    private static string Format(SessionStep step) =>
         step.Kind is StepKind.Set or StepKind.Reset
-            ? $"{Text(step.Name, "")} {Text(step.IsUncertain ? default : step.Value, "=")}"
+            ? $"{Format(step.Name, "")} {Format(step.IsUncertain ? default : step.Value, "=")}"
             : step.Kind.ToString();
 
-    private static string Text(StepArgument value, string sign) =>
+    private static string Format(StepArgument value, string sign) =>
         value.Text is { } text ? sign + text
         : value.Parameter > 0 ? $"${value.Parameter}"
         : "?";

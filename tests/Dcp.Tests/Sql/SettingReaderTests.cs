@@ -82,7 +82,7 @@ public sealed class SettingReaderTests
         "Reset session_authorization, ResetAll, ReleaseObjects, UnlistenAll, UnlockAll, "
             + "DiscardSequences, ReleaseObjects"
     )]
-    public void The_steps_are_all_that_settings_and_the_resets_of_drivers_do(string sql, string steps) =>
+    public void SET_statements_and_driver_resets_are_fully_described_by_their_steps(string sql, string steps) =>
         AssertSteps(sql, steps, isLocallyAnswerable: true);
 
     [Theory]
@@ -125,8 +125,10 @@ public sealed class SettingReaderTests
     [InlineData("do $$ begin perform set_config('work_mem', NULL::text, false); end $$", true)]
     [InlineData("select set_config('work_mem', null, true)", false)]
     [InlineData("select set_config('app.a', null, false)", false)]
-    public void A_reset_by_NULL_needs_a_list_if_the_value_does_not_show_it(string sql, bool lists) =>
-        Assert.Equal(lists, TestSchema.Analyze(sql).AllEffects.HasFlag(StateEffects.AnySetting));
+    public void A_session_reset_of_a_built_in_setting_by_NULL_needs_a_full_settings_probe(
+        string sql,
+        bool needsFullProbe
+    ) => Assert.Equal(needsFullProbe, TestSchema.Analyze(sql).AllEffects.HasFlag(StateEffects.AnySetting));
 
     private static void AssertSteps(string sql, string expected, bool isLocallyAnswerable)
     {

@@ -106,7 +106,7 @@ public sealed class SqlAnalysisTests
     }
 
     [Fact]
-    public void A_call_by_a_dot_is_found_however_it_is_written()
+    public void A_call_in_attribute_notation_is_found_however_it_is_written()
     {
         var schema = new TestSchema().AddFunction("enter", "begin listen a; end").BuildEffects();
         string[] blanks = ["", " ", "\t", "\r\n", "/* c */", " -- c\n  "];
@@ -171,14 +171,14 @@ public sealed class SqlAnalysisTests
         Assert.Equal(StateEffects.Settings, GetEffects(sql));
         Assert.True(TestSchema.Analyze(sql, rules: LexerRules.Uncertain).AllEffects.HasFlag(StateEffects.Unknown));
 
-        byte[] twoBytes = [.. "select E'"u8, 0x95, .. "\\'; listen a; --'"u8];
+        byte[] multibyteSql = [.. "select E'"u8, 0x95, .. "\\'; listen a; --'"u8];
         Assert.Equal(
             StateEffects.Listens,
-            SqlAnalysis.Analyze(twoBytes, LexerRules.AsciiUnsafe, SchemaEffects.Untracked).AllEffects
+            SqlAnalysis.Analyze(multibyteSql, LexerRules.AsciiUnsafe, SchemaEffects.Untracked).AllEffects
         );
         Assert.Equal(
             StateEffects.None,
-            SqlAnalysis.Analyze(twoBytes, LexerRules.Standard, SchemaEffects.Untracked).AllEffects
+            SqlAnalysis.Analyze(multibyteSql, LexerRules.Standard, SchemaEffects.Untracked).AllEffects
         );
     }
 
@@ -246,17 +246,17 @@ public sealed class SqlAnalysisTests
     [InlineData("copy t (a, b) from stdin with (format csv)")]
     public void An_everyday_statement_is_plain_and_needs_no_memory(string sql)
     {
-        var names = new TestSchema()
+        var schema = new TestSchema()
             .AddFunction("f", "begin listen a; end")
             .AddView("w", "f")
             .BuildEffects(routesReads: true);
         var bytes = Encoding.UTF8.GetBytes(sql);
-        var analysis = SqlAnalysis.Analyze(bytes, default, names);
+        var analysis = SqlAnalysis.Analyze(bytes, default, schema);
         Assert.True(analysis is { IsPlain: true, Details: null }, analysis.Details?.StateCause?.Reason);
         Assert.True(SqlAnalysis.Analyze(bytes, default, SchemaEffects.Untracked).IsPlain);
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        SqlAnalysis.Analyze(bytes, default, names);
+        SqlAnalysis.Analyze(bytes, default, schema);
         SqlAnalysis.Analyze(bytes, default, SchemaEffects.Untracked);
         Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
     }

@@ -18,13 +18,13 @@ public sealed class SqlPreparedStatementsTests
     public void Removal_drops_unwanted_and_changed_statements()
     {
         var desired = SqlPreparedStatements.From([
-            Text("a", "prepare a as select 1"),
-            Text("b", "prepare b as select 2"),
+            CreateStatement("a", "prepare a as select 1"),
+            CreateStatement("b", "prepare b as select 2"),
         ]);
         var present = SqlPreparedStatements.From([
-            Text("a", "prepare a as select 1"),
-            Text("b", "prepare b as select 1"),
-            Text("c\"", "prepare \"c\"\"\" as select 1"),
+            CreateStatement("a", "prepare a as select 1"),
+            CreateStatement("b", "prepare b as select 1"),
+            CreateStatement("c\"", "prepare \"c\"\"\" as select 1"),
         ]);
 
         Assert.Equal(["b", "c\""], present.FindObsolete(desired));
@@ -36,7 +36,10 @@ public sealed class SqlPreparedStatementsTests
     [Fact]
     public void A_statement_serves_only_clients_that_prepared_it_earlier_with_the_same_settings()
     {
-        var (earlier, later) = (Text("a", "prepare a as table t"), Text("a", "prepare a as table t"));
+        var (earlier, later) = (
+            CreateStatement("a", "prepare a as table t"),
+            CreateStatement("a", "prepare a as table t")
+        );
 
         Assert.True(later.CanServe(earlier));
         Assert.False(earlier.CanServe(later));
@@ -51,12 +54,15 @@ public sealed class SqlPreparedStatementsTests
     [InlineData("select 1", true, true)]
     public void A_statement_is_portable_unless_a_literal_would_be_read_differently(
         string sql,
-        bool isUnsure,
+        bool areLiteralsUncertain,
         bool expected
     )
     {
-        var unsure = isUnsure ? ParseDependencies.Literals : ParseDependencies.None;
-        Assert.Equal(expected, SqlPreparedStatement.Create("a", $"prepare a as {sql}", [], unsure).IsPortable);
+        var uncertainDependencies = areLiteralsUncertain ? ParseDependencies.Literals : ParseDependencies.None;
+        Assert.Equal(
+            expected,
+            SqlPreparedStatement.Create("a", $"prepare a as {sql}", [], uncertainDependencies).IsPortable
+        );
     }
 
     [Theory]
@@ -80,11 +86,11 @@ public sealed class SqlPreparedStatementsTests
     [InlineData("/* all */ deallocate all", true)]
     [InlineData("/* all */ discard all", true)]
     [InlineData("/* discard all */ select 1", false)]
-    public void A_comment_does_not_hide_that_all_statements_go(string sql, bool expected) =>
+    public void A_comment_does_not_hide_DEALLOCATE_ALL_or_DISCARD_ALL(string sql, bool expected) =>
         Assert.Equal(expected, TestSchema.Analyze(sql).HasAny(SqlTraits.DeallocatesStatements));
 
     [Fact]
-    public void A_long_name_is_cut_between_letters()
+    public void A_long_name_is_truncated_at_a_character_boundary()
     {
         var start = new string('a', 60);
         var sql = $"prepare {start}😀 as select 1";
@@ -92,16 +98,16 @@ public sealed class SqlPreparedStatementsTests
         Assert.Equal(sql, SqlPreparedStatement.ExtractPrepare(sql, start));
     }
 
-    /// <summary>CockroachDB lists each as it was understood, and leaves quotes out that the name needs.</summary>
+    /// <summary>CockroachDB lists a statement in normalized form, without the quotes that its name needs.</summary>
     [Theory]
     [InlineData("MyStmt", "PREPARE MyStmt AS SELECT 1", "PREPARE \"MyStmt\" AS SELECT 1")]
     [InlineData("my-stmt", "PREPARE my-stmt (INT8) AS SELECT $1", "PREPARE \"my-stmt\" (INT8) AS SELECT $1")]
     [InlineData("a \"b\"", "PREPARE a \"b\" AS SELECT 1", "PREPARE \"a \"\"b\"\"\" AS SELECT 1")]
     [InlineData("mine", "PREPARE mine AS SELECT 1", "PREPARE mine AS SELECT 1")]
     [InlineData("MyStmt", "prepare \"MyStmt\" as select 1", "prepare \"MyStmt\" as select 1")]
-    public void A_text_that_is_listed_prepares_the_same_name_again(string name, string listed, string expected) =>
-        Assert.Equal(expected, Text(name, listed).Sql);
+    public void A_text_that_is_listed_prepares_the_same_name_again(string name, string listedSql, string expected) =>
+        Assert.Equal(expected, CreateStatement(name, listedSql).Sql);
 
-    private static SqlPreparedStatement Text(string name, string listed) =>
-        SqlPreparedStatement.Create(name, listed, []);
+    private static SqlPreparedStatement CreateStatement(string name, string listedSql) =>
+        SqlPreparedStatement.Create(name, listedSql, []);
 }

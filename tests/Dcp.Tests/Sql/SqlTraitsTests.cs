@@ -32,8 +32,10 @@ public sealed class SqlTraitsTests
     [InlineData("/* one /* within */ */ select 1", true)]
     [InlineData("/* one /* within */ select 1", false)]
     [InlineData("-- only a comment", false)]
-    public void One_statement_that_cannot_end_a_transaction_within_itself_may_be_retried(string sql, bool may) =>
-        Assert.Equal(may, TestSchema.Analyze(sql).HasAny(SqlTraits.Dml));
+    public void One_statement_that_cannot_end_a_transaction_within_itself_may_be_retried(
+        string sql,
+        bool isRetryable
+    ) => Assert.Equal(isRetryable, TestSchema.Analyze(sql).HasAny(SqlTraits.Dml));
 
     [Theory]
     [InlineData("select nextval('s'), setval('t', 1)", "Ordinary, Dml, Query, RequiresPrimary, UsesSequence")]

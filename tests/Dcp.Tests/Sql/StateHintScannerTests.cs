@@ -12,7 +12,7 @@ public sealed class StateHintScannerTests
     [InlineData("")]
     [InlineData("int")]
     [InlineData("select in_f, int_o from \"point\".\"pg\" where i = n.x and f) and g")]
-    public void A_text_without_a_marker_has_no_match(string text) => Assert.Equal(-1, GetIndex(text));
+    public void A_text_without_a_marker_has_no_match(string text) => Assert.Equal(-1, FindFirst(text));
 
     [Theory]
     [InlineData(";")]
@@ -45,13 +45,13 @@ public sealed class StateHintScannerTests
             .Seeded()
             .Sample(text => Assert.Equal(FindAllNaive(text), FindAll(text)), iter: 5000);
 
-    private static int GetIndex(string text) => FindAll(text) is [var first, ..] ? first : -1;
+    private static int FindFirst(string text) => FindAll(text) is [var first, ..] ? first : -1;
 
     private static List<int> FindAll(string text)
     {
         List<int> found = [];
-        StateHintScanner marks = new(Encoding.ASCII.GetBytes(text));
-        while (marks.TryNext(out var position))
+        StateHintScanner scanner = new(Encoding.ASCII.GetBytes(text));
+        while (scanner.TryNext(out var position))
             found.Add(position);
         return found;
     }

@@ -6,45 +6,50 @@ namespace Dcp.Tests.Sql;
 /// <summary>A database's catalog, made of literal rows.</summary>
 internal sealed class TestSchema
 {
-    private const string Stable =
+    private const string StableFunctions =
         "count sum max lower now substring row_number rank lag unnest generate_series format quote_ident quote_literal "
         + "to_jsonb date_trunc array_agg current_setting percentile_cont";
 
-    private const string Volatile = "random nextval set_config pg_backend_pid pg_notify";
+    private const string VolatileFunctions = "random nextval set_config pg_backend_pid pg_notify";
 
     private static readonly BuiltIns s_builtIns = new(
-        $"{Stable} {Volatile}"
+        $"{StableFunctions} {VolatileFunctions}"
             .Split(' ')
-            .Select((name, id) => (string?[])["b", $"{id}", name, Volatile.Split(' ').Contains(name) ? "v" : "s", ""])
+            .Select(
+                (name, id) =>
+                    (string?[])["b", $"{id}", name, VolatileFunctions.Split(' ').Contains(name) ? "v" : "s", ""]
+            )
     );
 
     private readonly List<string?[]> _rows = [];
     private readonly Dictionary<string, int> _ids = [];
 
-    /// <summary>Names for which no unknown function is in doubt.</summary>
-    internal static SchemaEffects Trusting => SchemaEffects.CreateEmpty(new CustomSettingNames(), routesReads: true);
+    /// <summary>An empty schema that treats unknown functions as harmless.</summary>
+    internal static SchemaEffects TrustingEffects =>
+        SchemaEffects.CreateEmpty(new CustomSettingNames(), routesReads: true);
 
     internal static SqlAnalysis Analyze(
         string sql,
-        SchemaEffects? names = null,
+        SchemaEffects? schema = null,
         LexerRules rules = LexerRules.Standard
-    ) => SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql + '\0'), rules, names ?? Trusting);
+    ) => SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql + '\0'), rules, schema ?? TrustingEffects);
 
     /// <summary>Adds a function in PL/pgSQL with the arguments <c>name text</c> and <c>n integer</c>.</summary>
     internal TestSchema AddFunction(string name, string body, string volatility = "v") =>
-        Add("f", GetId($"f {name}"), name, volatility, "", null, "plpgsql", body, "name,n", "25,23", null);
+        AddRow("f", GetId($"f {name}"), name, volatility, "", null, "plpgsql", body, "name,n", "25,23", null);
 
     internal TestSchema AddCFunction(string name, string? extension = null) =>
-        Add("f", GetId($"f {name}"), name, "v", "", null, "c", "", null, "", extension);
+        AddRow("f", GetId($"f {name}"), name, "v", "", null, "c", "", null, "", extension);
 
-    internal TestSchema AddView(string name, string function) => Link("w", name, "v", GetId($"f {function}"));
+    internal TestSchema AddView(string name, string function) => AddDependency("w", name, "v", GetId($"f {function}"));
 
-    internal TestSchema AddTableView(string name, string table) => Link("w", name, "v", $"r{GetId(table)}");
+    internal TestSchema AddTableView(string name, string table) => AddDependency("w", name, "v", $"r{GetId(table)}");
 
-    internal TestSchema AddTrigger(string table, string function) => Link("t", table, "w", GetId($"f {function}"));
+    internal TestSchema AddTrigger(string table, string function) =>
+        AddDependency("t", table, "w", GetId($"f {function}"));
 
     internal TestSchema AddOperator(string function) =>
-        Add("o", GetId($"o {function}"), "0", "o", GetId($"f {function}"));
+        AddRow("o", GetId($"o {function}"), "0", "o", GetId($"f {function}"));
 
     internal SchemaEffects BuildEffects(bool routesReads = false, string harmless = "")
     {
@@ -54,10 +59,10 @@ internal sealed class TestSchema
         return new SchemaEffects(graph, s_builtIns, new HashSet<ulong>(), routesReads, new CustomSettingNames());
     }
 
-    private TestSchema Link(string part, string owner, string role, string uses) =>
-        Add("r", GetId(owner), owner, "r").Add(part, GetId($"{owner} {uses}"), GetId(owner), role, uses);
+    private TestSchema AddDependency(string part, string owner, string role, string uses) =>
+        AddRow("r", GetId(owner), owner, "r").AddRow(part, GetId($"{owner} {uses}"), GetId(owner), role, uses);
 
-    private TestSchema Add(params string?[] row)
+    private TestSchema AddRow(params string?[] row)
     {
         _rows.Add(row);
         return this;

@@ -6,13 +6,13 @@ namespace Dcp.Tests.Sql;
 
 public sealed class TraceParentTests
 {
-    private const string Value = "00-5bd66ef5095369c7b0d1f8f4bd33716a-c532cb4098ac3dd2-01";
+    private const string SampleTraceParent = "00-5bd66ef5095369c7b0d1f8f4bd33716a-c532cb4098ac3dd2-01";
 
     [Theory]
-    [InlineData($"select 1 /*action='x',traceparent='{Value}',tracestate='a%3Db'*/")]
-    [InlineData($"select '/*' from t /*traceparent='{Value}'*/;\n")]
-    [InlineData($"/*traceparent='{Value}'*/ select 1")]
-    [InlineData($"select 1 /* traceparent={Value} */\0\0\0")]
+    [InlineData($"select 1 /*action='x',traceparent='{SampleTraceParent}',tracestate='a%3Db'*/")]
+    [InlineData($"select '/*' from t /*traceparent='{SampleTraceParent}'*/;\n")]
+    [InlineData($"/*traceparent='{SampleTraceParent}'*/ select 1")]
+    [InlineData($"select 1 /* traceparent={SampleTraceParent} */\0\0\0")]
     public void The_comment_of_an_application_names_its_span(string sql)
     {
         var parent = Parse(sql);
@@ -27,16 +27,16 @@ public sealed class TraceParentTests
     [InlineData("")]
     [InlineData("*/")]
     [InlineData("/*/")]
-    [InlineData($"select '/*traceparent=''{Value}''*/'")]
-    [InlineData($"select /*traceparent='{Value}'*/ 1")]
+    [InlineData($"select '/*traceparent=''{SampleTraceParent}''*/'")]
+    [InlineData($"select /*traceparent='{SampleTraceParent}'*/ 1")]
     [InlineData("select 1 /*traceparent='00-5bd66ef5095369c7b0d1f8f4bd33716a-c532cb4098ac3dd2'*/")]
     [InlineData("select 1 /*traceparent='00-00000000000000000000000000000000-c532cb4098ac3dd2-01'*/")]
     [InlineData("select 1 /*traceparent='00-5bd66ef5095369c7b0d1f8f4bd33716x-c532cb4098ac3dd2-01'*/")]
     public void Other_texts_have_no_trace_parent(string sql) => Assert.False(Parse(sql).IsPresent);
 
     [Fact]
-    public void A_trace_that_is_not_recorded_says_so() =>
-        Assert.False(Parse($"/*traceparent='{Value[..^1]}0'*/").IsSampled);
+    public void A_trace_without_the_sampled_flag_is_not_sampled() =>
+        Assert.False(Parse($"/*traceparent='{SampleTraceParent[..^1]}0'*/").IsSampled);
 
     [Fact]
     public void Any_bytes_can_be_read() =>

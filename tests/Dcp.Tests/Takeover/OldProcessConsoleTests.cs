@@ -10,6 +10,6 @@ public sealed class OldProcessConsoleTests
     [InlineData(1001u, 1000u, false)]
     [InlineData(1001u, 0u, false)]
     [InlineData(null, 0u, false)]
-    public void Only_our_own_user_s_process_and_root_s_can_be_taken_over(uint? peer, uint own, bool isTrusted) =>
-        Assert.Equal(isTrusted, OldProcessConsole.IsTrusted(peer, own));
+    public void Only_our_own_user_s_process_and_root_s_can_be_taken_over(uint? peerUid, uint ownUid, bool isTrusted) =>
+        Assert.Equal(isTrusted, OldProcessConsole.IsTrusted(peerUid, ownUid));
 }

@@ -12,24 +12,24 @@ namespace Dcp.Tests.Takeover;
 public sealed class PgBouncer126Tests
 {
     [Fact]
-    public async Task A_PgBouncer_that_hands_over_no_clients_is_not_touched_and_the_other_way_is_reported()
+    public async Task A_PgBouncer_without_takeover_is_left_running_and_an_alternative_is_suggested()
     {
         var directory = Directory.CreateTempSubdirectory("dcp-126-");
         var settings = new PoolerSettings { UnixSocketDir = directory.FullName, ListenPort = 6432 };
         using Socket listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint(Target.GetSocketPath(directory.FullName, 6432)));
         listener.Listen();
-        var serving = ServeAsync(listener);
+        var serveTask = ServeAsync(listener);
 
         var rejection = await Assert.ThrowsAsync<IOException>(() => TakeoverReceiver.RequestAsync(settings));
 
         Assert.Contains("up to version 1.25 only", rejection.Message, StringComparison.Ordinal);
         Assert.Contains("so_reuseport and peers", rejection.Message, StringComparison.Ordinal);
-        Assert.Equal(["TAKEOVER", "SUSPEND"], await serving);
+        Assert.Equal(["TAKEOVER", "SUSPEND"], await serveTask);
         directory.Delete(recursive: true);
     }
 
-    /// <summary>The queries of two connections; each is an unknown command.</summary>
+    /// <summary>Serves two connections, rejects every query as an unknown command, and returns the queries.</summary>
     private static async Task<List<string>> ServeAsync(Socket listener)
     {
         List<string> queries = [];

@@ -23,11 +23,15 @@ public sealed class CheckConnectionTests
 
         async Task<CheckResult?> HandshakeAsync()
         {
-            var (line, _) = await CheckConnection.OpenAsync(network.Reactors[0], s_target, TimeSpan.FromSeconds(2));
-            using (line)
+            var (connection, _) = await CheckConnection.OpenAsync(
+                network.Reactors[0],
+                s_target,
+                TimeSpan.FromSeconds(2)
+            );
+            using (connection)
             {
-                Assert.False(await line!.WaitAsync());
-                return await CheckTls.StartDirectAsync(line, "a");
+                Assert.False(await connection!.WaitAsync());
+                return await CheckTls.StartDirectAsync(connection, "a");
             }
         }
     }

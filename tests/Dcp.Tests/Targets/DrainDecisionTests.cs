@@ -10,27 +10,30 @@ public sealed class DrainDecisionTests
     private static readonly HostInfo s_primary = new(new TargetRole(InRecovery: false, ReadOnly: false), 4, "1");
     private static readonly HostInfo s_standby = new(new TargetRole(InRecovery: true, ReadOnly: false));
 
-    private readonly TopologyTracker _known = new();
-    private readonly TargetState _a;
-    private readonly TargetState _b;
+    private readonly TopologyTracker _topology = new();
+    private readonly TargetState _hostA;
+    private readonly TargetState _hostB;
 
     public DrainDecisionTests() =>
-        (_a, _b) = (TestTargets.Create(0, known: _known, check: CheckKind.Tcp), TestTargets.Create(1, known: _known));
+        (_hostA, _hostB) = (
+            TestTargets.Create(0, topology: _topology, check: CheckKind.Tcp),
+            TestTargets.Create(1, topology: _topology)
+        );
 
     [Theory]
     [InlineData(SessionAttrs.ReadWrite, true)]
     [InlineData(SessionAttrs.Primary, true)]
     [InlineData(SessionAttrs.Any, false)]
     [InlineData(SessionAttrs.PreferStandby, false)]
-    public void A_primary_that_fails_its_checks_keeps_its_servers_while_no_other_host_will_do(
+    public void A_primary_that_fails_its_checks_keeps_its_servers_while_no_other_host_qualifies(
         SessionAttrs attrs,
         bool isKept
     )
     {
-        Learn(attrs, s_primary, s_standby);
-        Fail(_a);
+        SetRoles(attrs, s_primary, s_standby);
+        FailUntilDown(_hostA);
 
-        Assert.Equal(isKept ? DrainAction.Suspect : DrainAction.Drain, Decide(_a, attrs).Action);
+        Assert.Equal(isKept ? DrainAction.Suspect : DrainAction.Drain, Decide(_hostA, attrs).Action);
     }
 
     [Theory]
@@ -39,28 +42,28 @@ public sealed class DrainDecisionTests
     [InlineData(SessionAttrs.Standby)]
     public void The_servers_of_a_superseded_primary_are_closed(SessionAttrs attrs)
     {
-        Learn(attrs, s_primary, s_standby);
-        _known.Update(_b, s_primary with { Timeline = 5 });
+        SetRoles(attrs, s_primary, s_standby);
+        _topology.Update(_hostB, s_primary with { Timeline = 5 });
 
-        Assert.Equal(new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced), Decide(_a, attrs));
+        Assert.Equal(new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced), Decide(_hostA, attrs));
     }
 
     [Fact]
     public void The_only_host_keeps_its_servers_when_its_check_fails_and_loses_them_for_maintenance()
     {
-        Learn(SessionAttrs.Any, s_primary, s_standby);
-        Fail(_a);
-        Assert.Equal(DrainAction.Suspect, DrainDecision.Decide(_a, [_a], SessionAttrs.Any).Action);
-        _a.Admin = AdminState.Maint;
-        Assert.Equal(DrainAction.Drain, DrainDecision.Decide(_a, [_a], SessionAttrs.Any).Action);
+        SetRoles(SessionAttrs.Any, s_primary, s_standby);
+        FailUntilDown(_hostA);
+        Assert.Equal(DrainAction.Suspect, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
+        _hostA.Admin = AdminState.Maint;
+        Assert.Equal(DrainAction.Drain, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
     }
 
     [Fact]
     public void HTTP_checks_decide_which_host_gets_writes_while_any_host_answers()
     {
         var (one, other) = (TestTargets.Create(0, check: CheckKind.Http), TestTargets.Create(1, check: CheckKind.Http));
-        Fail(one);
-        Fail(other);
+        FailUntilDown(one);
+        FailUntilDown(other);
         Assert.Equal(DrainAction.Suspect, DrainDecision.Decide(one, [one, other], SessionAttrs.ReadWrite).Action);
         other.Health!.Observe(CheckResult.Fail("L7STS", "503 Service Unavailable"));
         Assert.Equal(DrainAction.Drain, DrainDecision.Decide(one, [one, other], SessionAttrs.ReadWrite).Action);
@@ -69,33 +72,33 @@ public sealed class DrainDecisionTests
     [Fact]
     public void A_draining_host_is_only_left_if_another_is_available()
     {
-        _a.IsShuttingDown = true;
-        Assert.Equal(DrainAction.Drain, Decide(_a, SessionAttrs.Any).Action);
-        Assert.Equal(DrainAction.Keep, DrainDecision.Decide(_a, [_a], SessionAttrs.Any).Action);
-        _a.Admin = AdminState.Drain;
-        Assert.Equal(DrainAction.Drain, DrainDecision.Decide(_a, [_a], SessionAttrs.Any).Action);
+        _hostA.IsShuttingDown = true;
+        Assert.Equal(DrainAction.Drain, Decide(_hostA, SessionAttrs.Any).Action);
+        Assert.Equal(DrainAction.Keep, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
+        _hostA.Admin = AdminState.Drain;
+        Assert.Equal(DrainAction.Drain, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
     }
 
     [Fact]
     public void Prefer_standby_leaves_a_primary_for_a_host_that_may_be_a_standby()
     {
-        _known.Update(_a, s_primary);
-        Assert.Equal(DrainAction.Drain, Decide(_a, SessionAttrs.PreferStandby).Action);
-        _known.Update(_b, s_primary);
-        Assert.Equal(DrainAction.Keep, Decide(_a, SessionAttrs.PreferStandby).Action);
+        _topology.Update(_hostA, s_primary);
+        Assert.Equal(DrainAction.Drain, Decide(_hostA, SessionAttrs.PreferStandby).Action);
+        _topology.Update(_hostB, s_primary);
+        Assert.Equal(DrainAction.Keep, Decide(_hostA, SessionAttrs.PreferStandby).Action);
     }
 
     private DrainDecision Decide(TargetState target, SessionAttrs attrs) =>
-        DrainDecision.Decide(target, [_a, _b], attrs);
+        DrainDecision.Decide(target, [_hostA, _hostB], attrs);
 
-    private void Learn(SessionAttrs attrs, HostInfo first, HostInfo second)
+    private void SetRoles(SessionAttrs attrs, HostInfo first, HostInfo second)
     {
-        _known.Configure(attrs, [_a, _b]);
-        _known.Update(_a, first);
-        _known.Update(_b, second);
+        _topology.Configure(attrs, [_hostA, _hostB]);
+        _topology.Update(_hostA, first);
+        _topology.Update(_hostB, second);
     }
 
-    private static void Fail(TargetState target)
+    private static void FailUntilDown(TargetState target)
     {
         while (target.IsHealthy)
             target.Health!.Observe(CheckResult.Fail("L4TOUT"));

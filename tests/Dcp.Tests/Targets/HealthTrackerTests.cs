@@ -31,13 +31,13 @@ public sealed class HealthTrackerTests
     [Fact]
     public void A_target_goes_down_after_fall_failures_in_a_row_and_up_after_rise_passes()
     {
-        HealthTracker machine = new(s_config);
-        Pass(machine);
+        HealthTracker tracker = new(s_config);
+        Pass(tracker);
         List<string> actual = [];
         foreach (var letter in "ffpffffpfpp")
         {
-            var change = letter == 'p' ? Pass(machine) : Fail(machine);
-            actual.Add($"{letter}{machine.Report.State}{(change == HealthChange.None ? "" : "!")}");
+            var change = letter == 'p' ? Pass(tracker) : Fail(tracker);
+            actual.Add($"{letter}{tracker.Report.State}{(change == HealthChange.None ? "" : "!")}");
         }
 
         Assert.Equal(
@@ -61,28 +61,28 @@ public sealed class HealthTrackerTests
     [Fact]
     public void The_time_between_checks_is_that_of_the_state()
     {
-        HealthTracker machine = new(s_config);
-        Pass(machine);
-        Assert.Equal(s_config.Interval, machine.NextDelay);
-        Fail(machine);
-        Assert.Equal(s_config.FastInterval, machine.NextDelay);
-        Fail(machine);
-        Fail(machine);
-        Assert.Equal(s_config.DownInterval, machine.NextDelay);
-        Pass(machine);
-        Assert.Equal(s_config.FastInterval, machine.NextDelay);
+        HealthTracker tracker = new(s_config);
+        Pass(tracker);
+        Assert.Equal(s_config.Interval, tracker.NextDelay);
+        Fail(tracker);
+        Assert.Equal(s_config.FastInterval, tracker.NextDelay);
+        Fail(tracker);
+        Fail(tracker);
+        Assert.Equal(s_config.DownInterval, tracker.NextDelay);
+        Pass(tracker);
+        Assert.Equal(s_config.FastInterval, tracker.NextDelay);
     }
 
     [Fact]
     public void The_last_results_are_kept_and_no_more()
     {
-        HealthTracker machine = new(s_config);
+        HealthTracker tracker = new(s_config);
         for (var i = 0; i < 100; i++)
-            machine.Observe(CheckResult.Pass("L7OK", $"{i}"));
+            tracker.Observe(CheckResult.Pass("L7OK", $"{i}"));
 
-        Assert.Equal(HealthTracker.HistoryLength, machine.Report.History.Count);
-        Assert.Equal("99", machine.Report.Last!.Info);
-        Assert.Equal((100, 0), (machine.Report.Checks, machine.Report.Failures));
+        Assert.Equal(HealthTracker.HistoryLength, tracker.Report.History.Count);
+        Assert.Equal("99", tracker.Report.LastResult!.Info);
+        Assert.Equal((100, 0), (tracker.Report.Checks, tracker.Report.Failures));
     }
 
     [Fact]
@@ -92,25 +92,25 @@ public sealed class HealthTrackerTests
             .Sample(
                 (rise, fall, results) =>
                 {
-                    HealthTracker machine = new(new CheckConfig { Rise = rise, Fall = fall });
-                    int passed = 0,
-                        failed = 0;
+                    HealthTracker tracker = new(new CheckConfig { Rise = rise, Fall = fall });
+                    int passesInRow = 0,
+                        failuresInRow = 0;
                     foreach (var result in results)
                     {
-                        var wasUp = machine.Report.IsUp;
-                        var change = machine.Observe(result ? CheckResult.Pass("L4OK") : CheckResult.Fail("L4CON"));
-                        (passed, failed) = result ? (passed + 1, 0) : (0, failed + 1);
-                        var isUp = machine.Report.IsUp;
+                        var wasUp = tracker.Report.IsUp;
+                        var change = tracker.Observe(result ? CheckResult.Pass("L4OK") : CheckResult.Fail("L4CON"));
+                        (passesInRow, failuresInRow) = result ? (passesInRow + 1, 0) : (0, failuresInRow + 1);
+                        var isUp = tracker.Report.IsUp;
                         if (change == HealthChange.WentUp)
-                            Assert.True(!wasUp && isUp && passed >= rise);
+                            Assert.True(!wasUp && isUp && passesInRow >= rise);
                         if (change == HealthChange.WentDown)
-                            Assert.True(wasUp && !isUp && (failed >= 1));
+                            Assert.True(wasUp && !isUp && (failuresInRow >= 1));
                         if (change == HealthChange.None)
                             Assert.Equal(wasUp, isUp);
-                        if (failed >= fall)
+                        if (failuresInRow >= fall)
                             Assert.False(isUp);
-                        if (passed >= rise + fall)
-                            Assert.Equal(HealthState.Up, machine.Report.State);
+                        if (passesInRow >= rise + fall)
+                            Assert.Equal(HealthState.Up, tracker.Report.State);
                     }
                 }
             );
@@ -124,7 +124,7 @@ public sealed class HealthTrackerTests
         Assert.Equal(200, result.Info.Length);
     }
 
-    private static HealthChange Pass(HealthTracker machine) => machine.Observe(CheckResult.Pass("L4OK"));
+    private static HealthChange Pass(HealthTracker tracker) => tracker.Observe(CheckResult.Pass("L4OK"));
 
-    private static HealthChange Fail(HealthTracker machine) => machine.Observe(CheckResult.Fail("L4CON"));
+    private static HealthChange Fail(HealthTracker tracker) => tracker.Observe(CheckResult.Fail("L4CON"));
 }

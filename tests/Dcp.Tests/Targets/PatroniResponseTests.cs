@@ -6,13 +6,13 @@ namespace Dcp.Tests.Targets;
 
 public sealed class PatroniResponseTests
 {
-    private const string Head =
+    private const string HttpHeaders =
         "HTTP/1.0 503 Service Unavailable\r\nServer: BaseHTTP/0.6 Python/3.11.2\r\nContent-Type: application/json\r\n\r\n";
 
-    private const string Primary =
+    private const string PrimaryJson =
         """{"state": "running", "role": "master", "server_version": 150018, "xlog": {"location": 67108960}, "timeline": 7, "replication": [{"usename": "replicator", "state": "streaming"}], "dcs_last_seen": 1766560000, "database_system_identifier": "7722766246973529580", "patroni": {"version": "3.0.2", "scope": "demo"}}""";
 
-    private const string Standby =
+    private const string StandbyJson =
         """{"state": "running", "role": "replica", "xlog": {"replayed_location": 1, "paused": false}, "timeline": 7, "patroni": {"version": "4.1.0", "scope": "demo", "name": "b"}}""";
 
     [Fact]
@@ -20,13 +20,13 @@ public sealed class PatroniResponseTests
     {
         Assert.Equal(
             new HostInfo(new TargetRole(InRecovery: false, ReadOnly: false), 7, "7722766246973529580"),
-            Parse(Head + Primary)
+            Parse(HttpHeaders + PrimaryJson)
         );
         Assert.Equal(
-            Parse(Head + Primary),
-            Parse(Head + Primary.Replace("master", "primary", StringComparison.Ordinal))
+            Parse(HttpHeaders + PrimaryJson),
+            Parse(HttpHeaders + PrimaryJson.Replace("master", "primary", StringComparison.Ordinal))
         );
-        Assert.Equal(new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)), Parse(Head + Standby));
+        Assert.Equal(new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)), Parse(HttpHeaders + StandbyJson));
     }
 
     [Theory]
@@ -37,16 +37,16 @@ public sealed class PatroniResponseTests
     [InlineData("[1, 2]")]
     [InlineData("no JSON")]
     [InlineData("")]
-    public void Any_other_body_has_no_role(string body) => Assert.Null(Parse(Head + body));
+    public void Any_other_body_has_no_role(string body) => Assert.Null(Parse(HttpHeaders + body));
 
     [Fact]
-    public void Only_a_response_in_JSON_is_waited_for_to_its_end()
+    public void Only_a_JSON_response_is_read_to_its_end()
     {
-        for (var length = 0; length < Head.Length + Primary.Length; length++)
-            Assert.True(IsUnfinished((Head + Primary)[..length]));
-        Assert.False(IsUnfinished(Head + Primary));
+        for (var length = 0; length < HttpHeaders.Length + PrimaryJson.Length; length++)
+            Assert.True(IsUnfinished((HttpHeaders + PrimaryJson)[..length]));
+        Assert.False(IsUnfinished(HttpHeaders + PrimaryJson));
         Assert.False(IsUnfinished("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\n\r\n<html>"));
-        Assert.False(PatroniResponse.NeedsMoreData(Encoding.ASCII.GetBytes(Head), isComplete: true));
+        Assert.False(PatroniResponse.NeedsMoreData(Encoding.ASCII.GetBytes(HttpHeaders), isComplete: true));
     }
 
     private static HostInfo? Parse(string response) => PatroniResponse.Parse(Encoding.UTF8.GetBytes(response));

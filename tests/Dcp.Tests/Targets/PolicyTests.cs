@@ -65,9 +65,9 @@ public sealed class PolicyTests
                         var chosen = Choose(BalanceKind.LeastConn, candidates);
                         Assert.Equal(min, chosen.ActiveCount);
                         chosen.Acquire(++order);
-                        var busiest = candidates[pick % count].Target;
-                        if (pick % 3 == 0 && busiest.ActiveCount > 0)
-                            busiest.Release();
+                        var pickedTarget = candidates[pick % count].Target;
+                        if (pick % 3 == 0 && pickedTarget.ActiveCount > 0)
+                            pickedTarget.Release();
                     }
                 }
             );
@@ -101,11 +101,11 @@ public sealed class PolicyTests
                     var candidates = TestTargets.Candidates([.. Enumerable.Repeat(1, count)]);
                     var before = clients.Select(client => Choose(BalanceKind.Source, candidates, client)).ToList();
                     Assert.Equal(before, clients.Select(client => Choose(BalanceKind.Source, candidates, client)));
-                    var left = candidates.Where((_, i) => i != removed % count).ToArray();
+                    var remaining = candidates.Where((_, i) => i != removed % count).ToArray();
                     for (var i = 0; i < clients.Length; i++)
                     {
-                        if (left.Any(candidate => candidate.Target == before[i]))
-                            Assert.Same(before[i], Choose(BalanceKind.Source, left, clients[i]));
+                        if (remaining.Any(candidate => candidate.Target == before[i]))
+                            Assert.Same(before[i], Choose(BalanceKind.Source, remaining, clients[i]));
                     }
                 }
             );
@@ -114,11 +114,11 @@ public sealed class PolicyTests
     public void Source_spreads_clients_by_weight()
     {
         var candidates = TestTargets.Candidates(1, 3);
-        var heavy = Enumerable
+        var heavyTargetCount = Enumerable
             .Range(0, 4000)
             .Count(i => Choose(BalanceKind.Source, candidates, (ulong)i * 0x9E3779B97F4A7C15).Name == "s1");
 
-        Assert.InRange(heavy, 2800, 3200);
+        Assert.InRange(heavyTargetCount, 2800, 3200);
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class PolicyTests
     }
 
     [Fact]
-    public void Stay_stays_with_the_target_that_was_reached_last()
+    public void Disable_stays_with_the_target_that_was_reached_last()
     {
         var candidates = TestTargets.Candidates(1, 1, 1);
         Assert.Equal("s0", Choose(BalanceKind.Disable, candidates).Name);

@@ -12,23 +12,34 @@ public sealed class TargetSetTests : IAsyncDisposable
     private readonly MemoryTransport _network = new();
 
     [Fact]
-    public void Backups_are_used_when_no_other_is_up_the_first_of_them_alone()
+    public void Only_the_first_backup_is_used_when_no_regular_target_is_up()
     {
-        var set = Create(Entry("a"), Entry("b"), Entry("x") with { Backup = true }, Entry("y") with { Backup = true });
-        Assert.Equal("a b a", Select(set, 3));
+        var set = Create(
+            Entry("a"),
+            Entry("b"),
+            Entry("x") with
+            {
+                IsBackup = true,
+            },
+            Entry("y") with
+            {
+                IsBackup = true,
+            }
+        );
+        Assert.Equal("a b a", SelectNames(set, 3));
         set.TrySetAdmin("a", AdminState.Maint, null);
         set.TrySetAdmin("b", AdminState.Drain, null);
-        Assert.Equal("x x", Select(set, 2));
+        Assert.Equal("x x", SelectNames(set, 2));
         set.Configure(set.Balance, [.. set.Members.Select(target => target.Entry)], allBackups: true);
-        Assert.Equal("x y", string.Join(' ', Select(set, 2).Split(' ').Order()));
+        Assert.Equal("x y", string.Join(' ', SelectNames(set, 2).Split(' ').Order()));
         set.TrySetAdmin("b", AdminState.Ready, null);
-        Assert.Equal("b b", Select(set, 2));
+        Assert.Equal("b b", SelectNames(set, 2));
     }
 
     [Fact]
-    public void A_full_set_says_so_and_backups_are_no_overflow()
+    public void A_full_set_reports_it_and_does_not_overflow_to_backups()
     {
-        var set = Create(Entry("a") with { MaxConn = 1 }, Entry("x") with { Backup = true });
+        var set = Create(Entry("a") with { MaxConn = 1 }, Entry("x") with { IsBackup = true });
         var first = set.Acquire(default, out _)!;
 
         Assert.Null(set.Acquire(default, out var isFull));
@@ -44,23 +55,23 @@ public sealed class TargetSetTests : IAsyncDisposable
         var a = set.Members[0];
         set.OnConnectFailed(a, "refused");
 
-        Assert.Equal("b b b", Select(set, 3));
-        Assert.Null(set.Acquire(new BalanceRequest(Tried: set.Members), out var isFull));
+        Assert.Equal("b b b", SelectNames(set, 3));
+        Assert.Null(set.Acquire(new BalanceRequest(TriedTargets: set.Members), out var isFull));
         Assert.False(isFull);
-        Assert.Equal("a", set.Acquire(new BalanceRequest(Tried: [set.Members[1]]), out _)!.Name);
+        Assert.Equal("a", set.Acquire(new BalanceRequest(TriedTargets: [set.Members[1]]), out _)!.Name);
         _network.Advance(TimeSpan.FromSeconds(1));
-        Assert.Contains("a", Select(set, 2), StringComparison.Ordinal);
+        Assert.Contains("a", SelectNames(set, 2), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Weight_0_gets_nothing_and_a_weight_given_at_run_time_counts()
     {
         var set = Create(Entry("a"), Entry("b") with { Weight = 0 });
-        Assert.Equal("a a", Select(set, 2));
+        Assert.Equal("a a", SelectNames(set, 2));
         Assert.True(set.TrySetAdmin("b", null, _ => 3));
         Assert.False(set.TrySetAdmin("c", null, _ => 3));
 
-        Assert.Equal(3, Select(set, 4).Count(c => c == 'b'));
+        Assert.Equal(3, SelectNames(set, 4).Count(c => c == 'b'));
     }
 
     [Fact]
@@ -69,11 +80,11 @@ public sealed class TargetSetTests : IAsyncDisposable
         var set = Create(Entry("a") with { SlowStart = TimeSpan.FromSeconds(10) }, Entry("b"));
         set.TrySetAdmin("a", AdminState.Maint, null);
         set.TrySetAdmin("a", AdminState.Ready, null);
-        var early = Select(set, 20).Count(c => c == 'a');
+        var early = SelectNames(set, 20).Count(c => c == 'a');
         _network.Advance(TimeSpan.FromSeconds(5));
-        var half = Select(set, 30).Count(c => c == 'a');
+        var half = SelectNames(set, 30).Count(c => c == 'a');
         _network.Advance(TimeSpan.FromSeconds(5));
-        var full = Select(set, 20).Count(c => c == 'a');
+        var full = SelectNames(set, 20).Count(c => c == 'a');
 
         Assert.True(early <= 1 && half is >= 8 and <= 12 && full is >= 9 and <= 11, $"{early} {half} {full}");
     }
@@ -85,15 +96,15 @@ public sealed class TargetSetTests : IAsyncDisposable
         set.UpdateHostInfo(set.Members[0], new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)));
         set.UpdateHostInfo(set.Members[1], new HostInfo(new TargetRole(InRecovery: false, ReadOnly: false)));
 
-        Assert.DoesNotContain("a", Select(set, 6, SessionAttrs.ReadWrite), StringComparison.Ordinal);
+        Assert.DoesNotContain("a", SelectNames(set, 6, SessionAttrs.ReadWrite), StringComparison.Ordinal);
         Assert.Equal(
             "a",
             set.Acquire(
-                new BalanceRequest(RequiredRole: SessionAttrs.Primary, Tried: [set.Members[1], set.Members[2]]),
+                new BalanceRequest(RequiredRole: SessionAttrs.Primary, TriedTargets: [set.Members[1], set.Members[2]]),
                 out _
             )!.Name
         );
-        Assert.DoesNotContain("b", Select(set, 6, SessionAttrs.PreferStandby), StringComparison.Ordinal);
+        Assert.DoesNotContain("b", SelectNames(set, 6, SessionAttrs.PreferStandby), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -111,7 +122,7 @@ public sealed class TargetSetTests : IAsyncDisposable
         Assert.Equal(["b", "a", "c"], set.Members.Select(target => target.Name));
         Assert.Same(a, set.Members[1]);
         Assert.Equal((AdminState.Drain, 5), (set.Members[0].Admin, set.Members[0].Entry.Weight));
-        Assert.Equal("c", Select(set, 1));
+        Assert.Equal("c", SelectNames(set, 1));
     }
 
     [Fact]
@@ -125,19 +136,19 @@ public sealed class TargetSetTests : IAsyncDisposable
         );
         var set = Create(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
         Assert.True(set.RefreshAsync().IsCompletedSuccessfully);
-        Assert.Equal(["10.1.0.1:5432", "10.1.0.2:5432"], Ends(set));
+        Assert.Equal(["10.1.0.1:5432", "10.1.0.2:5432"], GetEndPoints(set));
 
         addresses = ["10.1.0.2", "10.1.0.3"];
         _network.Advance(TimeSpan.FromSeconds(16));
         _ = set.RefreshAsync();
-        Assert.Equal(["10.1.0.2:5432", "10.1.0.3:5432"], Ends(set));
+        Assert.Equal(["10.1.0.2:5432", "10.1.0.3:5432"], GetEndPoints(set));
 
         addresses = [];
         _network.Advance(TimeSpan.FromSeconds(16));
         _ = set.RefreshAsync();
-        Assert.Equal(["10.1.0.2:5432", "10.1.0.3:5432"], Ends(set));
+        Assert.Equal(["10.1.0.2:5432", "10.1.0.3:5432"], GetEndPoints(set));
 
-        static string[] Ends(TargetSet set) =>
+        static string[] GetEndPoints(TargetSet set) =>
             [
                 .. Enumerable
                     .Range(0, 4)
@@ -222,7 +233,7 @@ public sealed class TargetSetTests : IAsyncDisposable
     private static TargetEntry Entry(string name) =>
         new() { Name = name, Target = new Target($"10.0.0.{name[0] - 'a' + 1}", 5432) };
 
-    private static string Select(TargetSet set, int count, SessionAttrs attrs = SessionAttrs.Any) =>
+    private static string SelectNames(TargetSet set, int count, SessionAttrs attrs = SessionAttrs.Any) =>
         string.Join(
             ' ',
             Enumerable
@@ -240,7 +251,7 @@ public sealed class TargetSetTests : IAsyncDisposable
 
     private TargetSet Create(Resolver resolver, params TargetEntry[] entries) => Create(resolver, _ => { }, entries);
 
-    private TargetSet Create(Resolver resolver, Action<TargetState> removed, params TargetEntry[] entries)
+    private TargetSet Create(Resolver resolver, Action<TargetState> onAddressRemoved, params TargetEntry[] entries)
     {
         PoolerLog log = new(new LogLines(), () => new LogSwitches(true, true, true));
         TargetServices services = new(_network.Reactors, resolver, log, _ => new CheckAccess(
@@ -248,7 +259,7 @@ public sealed class TargetSetTests : IAsyncDisposable
             "dcp"
         ))
         {
-            OnAddressRemoved = removed,
+            OnAddressRemoved = onAddressRemoved,
         };
         return new TargetSet("app", services, BalanceChoice.RoundRobin, entries, new Random(1));
     }

@@ -4,14 +4,14 @@ using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Targets;
 
-/// <summary>Members and candidates for tests.</summary>
+/// <summary>Creates target states and balancing candidates for tests.</summary>
 internal static class TestTargets
 {
     internal static TargetState Create(
         int index,
         int weight = 1,
-        int active = 0,
-        TopologyTracker? known = null,
+        int activeCount = 0,
+        TopologyTracker? topology = null,
         CheckKind check = CheckKind.None
     )
     {
@@ -25,9 +25,9 @@ internal static class TestTargets
             },
             new IPEndPoint(IPAddress.Parse($"10.0.0.{index + 1}"), 5432),
             TimeProvider.System,
-            known
+            topology
         );
-        for (var i = 0; i < active; i++)
+        for (var i = 0; i < activeCount; i++)
             target.Acquire(0);
         return target;
     }

@@ -9,88 +9,93 @@ public sealed class TopologyTests
     private static readonly TargetRole s_primary = new(InRecovery: false, ReadOnly: false);
     private static readonly TargetRole s_standby = new(InRecovery: true, ReadOnly: false);
 
-    private readonly TopologyTracker _known = new();
-    private readonly TargetState _a;
-    private readonly TargetState _b;
+    private readonly TopologyTracker _topology = new();
+    private readonly TargetState _hostA;
+    private readonly TargetState _hostB;
 
     public TopologyTests()
     {
-        (_a, _b) = (TestTargets.Create(0, known: _known), TestTargets.Create(1, known: _known));
-        _known.Configure(SessionAttrs.ReadWrite, [_a, _b]);
+        (_hostA, _hostB) = (TestTargets.Create(0, topology: _topology), TestTargets.Create(1, topology: _topology));
+        _topology.Configure(SessionAttrs.ReadWrite, [_hostA, _hostB]);
     }
 
     [Fact]
     public void The_primary_on_the_lower_timeline_is_down_until_it_is_a_standby()
     {
-        _known.Update(_a, new HostInfo(s_primary, 4, "1"));
-        _known.Update(_b, new HostInfo(s_standby));
-        Assert.True(_a.IsUp && _b.IsUp);
+        _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
+        _topology.Update(_hostB, new HostInfo(s_standby));
+        Assert.True(_hostA.IsUp && _hostB.IsUp);
 
-        _known.Update(_b, new HostInfo(s_primary, 5, "1"));
-        Assert.Same(_b, _a.Successor);
-        Assert.Null(_b.Successor);
-        Assert.False(_a.IsUp);
+        _topology.Update(_hostB, new HostInfo(s_primary, 5, "1"));
+        Assert.Same(_hostB, _hostA.Successor);
+        Assert.Null(_hostB.Successor);
+        Assert.False(_hostA.IsUp);
 
         // The old primary resumes, and reports the same as before.
-        _known.Update(_a, new HostInfo(s_primary, 4, "1"));
-        Assert.False(_a.IsAvailable);
-        _known.Update(_a, new HostInfo(s_standby));
-        Assert.True(_a.IsUp);
+        _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
+        Assert.False(_hostA.IsAvailable);
+        _topology.Update(_hostA, new HostInfo(s_standby));
+        Assert.True(_hostA.IsUp);
     }
 
     [Fact]
     public void A_reported_timeline_is_kept_when_a_later_response_has_none()
     {
-        _known.Update(_a, new HostInfo(s_primary, 4, "1"));
-        Assert.False(_known.Update(_a, new HostInfo(s_primary)));
-        _known.Update(_b, new HostInfo(s_primary, 5, "1"));
+        _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
+        Assert.False(_topology.Update(_hostA, new HostInfo(s_primary)));
+        _topology.Update(_hostB, new HostInfo(s_primary, 5, "1"));
 
-        Assert.Same(_b, _a.Successor);
+        Assert.Same(_hostB, _hostA.Successor);
     }
 
     [Fact]
     public void Without_timelines_a_promotion_that_was_seen_decides()
     {
-        _known.Update(_a, new HostInfo(s_primary));
-        _known.Update(_b, new HostInfo(s_standby));
-        _known.Update(_b, new HostInfo(s_primary));
+        _topology.Update(_hostA, new HostInfo(s_primary));
+        _topology.Update(_hostB, new HostInfo(s_standby));
+        _topology.Update(_hostB, new HostInfo(s_primary));
 
-        Assert.Same(_b, _a.Successor);
+        Assert.Same(_hostB, _hostA.Successor);
     }
 
     [Theory]
     [InlineData(4, 4, "1", "1")]
     [InlineData(4, 5, "1", "2")]
     [InlineData(0, 0, null, null)]
-    public void Hosts_that_all_take_writes_stay_in_use(uint first, uint second, string? one, string? other)
+    public void Hosts_that_all_take_writes_stay_in_use(
+        uint firstTimeline,
+        uint secondTimeline,
+        string? firstSystemId,
+        string? secondSystemId
+    )
     {
-        _known.Update(_a, new HostInfo(s_primary, first, one));
-        _known.Update(_b, new HostInfo(s_primary, second, other));
+        _topology.Update(_hostA, new HostInfo(s_primary, firstTimeline, firstSystemId));
+        _topology.Update(_hostB, new HostInfo(s_primary, secondTimeline, secondSystemId));
 
-        Assert.True(_a.IsUp && _b.IsUp);
+        Assert.True(_hostA.IsUp && _hostB.IsUp);
     }
 
     [Fact]
-    public void Any_host_will_do_where_none_has_to_be_a_primary()
+    public void No_primary_is_superseded_if_any_role_is_accepted()
     {
-        _known.Configure(SessionAttrs.Any, [_a, _b]);
-        _known.Update(_a, new HostInfo(s_primary, 4, "1"));
-        _known.Update(_b, new HostInfo(s_primary, 5, "1"));
+        _topology.Configure(SessionAttrs.Any, [_hostA, _hostB]);
+        _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
+        _topology.Update(_hostB, new HostInfo(s_primary, 5, "1"));
 
-        Assert.True(_a.IsUp && _b.IsUp);
+        Assert.True(_hostA.IsUp && _hostB.IsUp);
     }
 
     [Fact]
     public void The_newest_of_three_primaries_has_taken_the_place_of_both_others()
     {
-        var c = TestTargets.Create(2, known: _known);
-        _known.Update(c, new HostInfo(s_primary, 6, "1"));
-        _known.Update(_a, new HostInfo(s_primary, 4, "1"));
-        _known.Update(_b, new HostInfo(s_primary, 5, "1"));
+        var c = TestTargets.Create(2, topology: _topology);
+        _topology.Update(c, new HostInfo(s_primary, 6, "1"));
+        _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
+        _topology.Update(_hostB, new HostInfo(s_primary, 5, "1"));
 
-        Assert.Same(c, _a.Successor);
-        Assert.Same(c, _b.Successor);
-        _known.Configure(SessionAttrs.ReadWrite, [_a, _b]);
-        Assert.Same(_b, _a.Successor);
+        Assert.Same(c, _hostA.Successor);
+        Assert.Same(c, _hostB.Successor);
+        _topology.Configure(SessionAttrs.ReadWrite, [_hostA, _hostB]);
+        Assert.Same(_hostB, _hostA.Successor);
     }
 }

@@ -5,7 +5,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Targets;
 
-/// <summary>Results of marks for a standby: the commits that it has, and its lag.</summary>
+/// <summary>What the primary's WAL samples show about a standby: the commits that it has, and its lag.</summary>
 public sealed class WalSamplesTests
 {
     private const long Never = ReplayProgress.Never;
@@ -25,10 +25,10 @@ public sealed class WalSamplesTests
     }
 
     [Fact]
-    public void Positions_on_another_timeline_or_of_another_cluster_say_nothing()
+    public void Positions_of_another_timeline_or_cluster_prove_no_progress()
     {
         Add((10, 100));
-        Add(20, Primary(90) with { Timeline = 2 });
+        Add(20, PrimaryAt(90) with { Timeline = 2 });
 
         Assert.Equal(new(Never, 20, 20), GetProgress(1000));
         Assert.Equal(20, _samples.GetProgress(new(true, 90, 2)).CaughtUpTo);
@@ -36,7 +36,7 @@ public sealed class WalSamplesTests
     }
 
     [Fact]
-    public void A_log_that_ends_earlier_after_a_crash_is_followed_from_there()
+    public void Sampling_continues_from_a_lower_WAL_position_after_a_crash()
     {
         Add((10, 100), (20, 200), (30, 150));
 
@@ -49,7 +49,7 @@ public sealed class WalSamplesTests
     {
         Add((10, 100));
         _samples.StartNewEpoch();
-        Add(20, Primary(100) with { Lsn = 200, FlushedLsn = 200 });
+        Add(20, PrimaryAt(100) with { Lsn = 200, FlushedLsn = 200 });
 
         Assert.Equal(10, GetProgress(100).CaughtUpTo);
     }
@@ -60,102 +60,102 @@ public sealed class WalSamplesTests
         for (var i = 1; i <= 100 * WalSamples.MaxSamples; i++)
             Add((i, (ulong)i));
 
-        var (covered, missing, _) = GetProgress(50 * WalSamples.MaxSamples);
-        Assert.InRange(covered, 45 * WalSamples.MaxSamples, 50 * WalSamples.MaxSamples);
-        Assert.InRange(missing!.Value, covered + 1, 55 * WalSamples.MaxSamples);
+        var (caughtUpTo, missing, _) = GetProgress(50 * WalSamples.MaxSamples);
+        Assert.InRange(caughtUpTo, 45 * WalSamples.MaxSamples, 50 * WalSamples.MaxSamples);
+        Assert.InRange(missing!.Value, caughtUpTo + 1, 55 * WalSamples.MaxSamples);
         Assert.Equal(new(100L * WalSamples.MaxSamples, null, null), GetProgress(ulong.MaxValue));
     }
 
-    /// <summary>Reads write to the log as well, and no commit waits for that part to be on the disk.</summary>
+    /// <summary>Reads write WAL too, and no commit waits for that WAL to be flushed.</summary>
     [Fact]
-    public void A_standby_with_all_transactions_misses_nothing_although_the_end_of_the_log_is_not_on_the_disk()
+    public void A_standby_with_all_transactions_is_caught_up_despite_unflushed_WAL()
     {
         Add((10, 100));
         Add(20, new(false, 300, 1) { FlushedLsn = 200, Snapshot = new(150, 150, 0) });
 
-        Assert.Equal(new(20, null, null), GetProgress(200, oldest: 150));
-        Assert.Equal(new(10, 20, 20), GetProgress(199, oldest: 149));
+        Assert.Equal(new(20, null, null), GetProgress(200, xmin: 150));
+        Assert.Equal(new(10, 20, 20), GetProgress(199, xmin: 149));
     }
 
     [Fact]
-    public void A_commit_that_is_not_on_the_disk_is_missing_for_any_time_but_is_no_lag()
+    public void An_unflushed_commit_counts_as_missing_but_not_as_lag()
     {
         Add((10, 100));
         WalPosition primary = new(false, 300, 1) { FlushedLsn = 100, Snapshot = new(101, 101, 0) };
         Add(20, primary);
         Add(1000, primary);
-        Assert.Equal(new(10, 20, null), GetProgress(100, oldest: 100));
+        Assert.Equal(new(10, 20, null), GetProgress(100, xmin: 100));
 
         Add(1010, primary with { FlushedLsn = 300 });
-        Assert.Equal(new(10, 20, 1010), GetProgress(100, oldest: 100));
-        Assert.Equal(new(1010, null, null), GetProgress(300, oldest: 101));
+        Assert.Equal(new(10, 20, 1010), GetProgress(100, xmin: 100));
+        Assert.Equal(new(1010, null, null), GetProgress(300, xmin: 101));
     }
 
     [Fact]
-    public void While_an_older_transaction_runs_the_commits_are_on_the_disk_after_the_delay()
+    public void While_an_older_transaction_runs_commits_count_as_flushed_after_the_flush_delay()
     {
         WalPosition primary = new(false, 300, 1) { FlushedLsn = 200, Snapshot = new(5, 9, 1) };
         Add(20, primary);
         Add(20 + FlushDelay - 1, primary);
-        Assert.Equal(Never, GetProgress(200, oldest: 5).CaughtUpTo);
+        Assert.Equal(Never, GetProgress(200, xmin: 5).CaughtUpTo);
 
         Add(20 + FlushDelay, primary);
-        Assert.Equal(20 + FlushDelay, GetProgress(200, oldest: 5).CaughtUpTo);
+        Assert.Equal(20 + FlushDelay, GetProgress(200, xmin: 5).CaughtUpTo);
 
-        // The old transaction commits, which does not change the highest number.
+        // The old transaction commits, which does not change xmax.
         Add(100, primary with { Lsn = 400, FlushedLsn = 400, Snapshot = new(9, 9, 0) });
-        Assert.Equal(20 + FlushDelay, GetProgress(399, oldest: 5).CaughtUpTo);
+        Assert.Equal(20 + FlushDelay, GetProgress(399, xmin: 5).CaughtUpTo);
     }
 
     [Fact]
     public void A_probe_lists_the_transactions_that_may_have_ended_since_the_standby_s_sample()
     {
-        Add(10, Unflushed(100, 100, "5:9:5,7"));
-        Add(20, Unflushed(300, 200, "5:11:5,7"));
-        Add(30, Unflushed(400, 200, "5:12:5"));
-        var probe = Probe(Standby(200))!;
+        Add(10, UnflushedPrimaryAt(100, 100, "5:9:5,7"));
+        Add(20, UnflushedPrimaryAt(300, 200, "5:11:5,7"));
+        Add(30, UnflushedPrimaryAt(400, 200, "5:12:5"));
+        var probe = CreateAnsweredProbe(StandbyAt(200))!;
 
-        Assert.Contains("generate_series(9::int8,11::int8)", probe.Column, StringComparison.Ordinal);
-        Assert.Contains("'{5,7}'", probe.Column, StringComparison.Ordinal);
-        Assert.Equal(10, _samples.GetProgress(Standby(200)).CaughtUpTo);
-        Assert.Equal(new(30, null, null), _samples.GetProgress(Standby(200), probe));
+        Assert.Contains("generate_series(9::int8,11::int8)", probe.ColumnSql, StringComparison.Ordinal);
+        Assert.Contains("'{5,7}'", probe.ColumnSql, StringComparison.Ordinal);
+        Assert.Equal(10, _samples.GetProgress(StandbyAt(200)).CaughtUpTo);
+        Assert.Equal(new(30, null, null), _samples.GetProgress(StandbyAt(200), probe));
 
-        // It says nothing about a standby that lacks the earlier mark, or about a later commit.
-        Assert.Null(_samples.GetProbe(Standby(99), passedProbe: null));
-        Add(40, Unflushed(500, 200, "12:12:"));
-        Assert.Equal(30, _samples.GetProgress(Standby(200), probe).CaughtUpTo);
+        // The probe proves nothing about a standby that lacks the earlier sample, or about a later commit.
+        Assert.Null(_samples.GetProbe(StandbyAt(99), passedProbe: null));
+        Add(40, UnflushedPrimaryAt(500, 200, "12:12:"));
+        Assert.Equal(30, _samples.GetProgress(StandbyAt(200), probe).CaughtUpTo);
     }
 
     [Fact]
     public void A_probe_does_not_reach_across_a_restart_of_the_primary()
     {
-        Add(10, Unflushed(100, 100, "5:9:5"));
-        Add(20, Unflushed(300, 200, "5:11:5"));
-        var probe = Probe(Standby(200));
+        Add(10, UnflushedPrimaryAt(100, 100, "5:9:5"));
+        Add(20, UnflushedPrimaryAt(300, 200, "5:11:5"));
+        var probe = CreateAnsweredProbe(StandbyAt(200));
         _samples.StartNewEpoch();
-        Add(30, Unflushed(400, 200, "5:11:5"));
+        Add(30, UnflushedPrimaryAt(400, 200, "5:11:5"));
 
-        Assert.Null(Probe(Standby(200)));
-        Assert.Equal(20, _samples.GetProgress(Standby(200), probe).CaughtUpTo);
+        Assert.Null(CreateAnsweredProbe(StandbyAt(200)));
+        Assert.Equal(20, _samples.GetProgress(StandbyAt(200), probe).CaughtUpTo);
     }
 
     [Theory]
     [InlineData(RunningTransactions.Capacity, 2000, true)]
     [InlineData(RunningTransactions.Capacity + 1, 1, false)]
     [InlineData(1, 2001, false)]
-    public void A_probe_is_limited_in_size(int running, int later, bool isCreated)
+    public void A_probe_is_limited_in_size(int runningCount, int newTransactionCount, bool isCreated)
     {
-        var ids = string.Join(',', Enumerable.Range(5, running));
-        Add(10, Unflushed(100, 100, $"5:100:{ids}"));
-        Add(20, Unflushed(300, 200, $"5:{100 + later}:{ids}"));
+        var ids = string.Join(',', Enumerable.Range(5, runningCount));
+        Add(10, UnflushedPrimaryAt(100, 100, $"5:100:{ids}"));
+        Add(20, UnflushedPrimaryAt(300, 200, $"5:{100 + newTransactionCount}:{ids}"));
 
-        Assert.Equal(isCreated, Probe(Standby(200)) is not null);
+        Assert.Equal(isCreated, CreateAnsweredProbe(StandbyAt(200)) is not null);
     }
 
     [Theory]
     [InlineData("200ms", 600)]
     [InlineData("1s", 3000)]
-    public void A_primary_reports_when_commits_are_on_its_disk(string delay, int milliseconds)
+    public void A_primary_s_row_gives_its_positions_snapshot_and_flush_delay(string delay, int milliseconds)
     {
         var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay, null)!.Value;
 
@@ -186,32 +186,32 @@ public sealed class WalSamplesTests
     [InlineData("f", "soon", "1:1:")]
     [InlineData("t", "0/1", "1:")]
     [InlineData("t", "0/1", null)]
-    public void Another_response_is_no_position(string recovery, string? text, string? snapshot) =>
+    public void A_malformed_row_gives_no_position(string recovery, string? text, string? snapshot) =>
         Assert.Null(Parse(default, recovery, text, null, snapshot));
 
-    private static WalPosition? Parse(WalPosition known, params string?[] cells)
+    private static WalPosition? Parse(WalPosition previous, params string?[] cells)
     {
         ArrayBufferWriter<byte> row = new();
         BackendMessages.WriteDataRow(row, cells);
-        return WalPosition.Parse(row.WrittenSpan[MessageScanner.HeaderSize..], known);
+        return WalPosition.Parse(row.WrittenSpan[MessageScanner.HeaderSize..], previous);
     }
 
-    private static WalPosition Primary(ulong position) =>
+    private static WalPosition PrimaryAt(ulong position) =>
         new(false, position, 1) { Snapshot = new((long)position, (long)position, 0) };
 
-    private static WalPosition Unflushed(ulong position, ulong flushed, string snapshot) =>
+    private static WalPosition UnflushedPrimaryAt(ulong position, ulong flushed, string snapshot) =>
         new(false, position, 1)
         {
             FlushedLsn = flushed,
             Snapshot = TransactionSnapshot.Parse(Encoding.ASCII.GetBytes(snapshot))!.Value,
         };
 
-    private static WalPosition Standby(ulong position) => new(true, position, 1) { Snapshot = new(5, 9, 0) };
+    private static WalPosition StandbyAt(ulong position) => new(true, position, 1) { Snapshot = new(5, 9, 0) };
 
     /// <summary>The probe for a standby, after the primary has answered it.</summary>
-    private CommitProbe? Probe(WalPosition standby)
+    private CommitProbe? CreateAnsweredProbe(WalPosition standby)
     {
-        _samples.ConsiderProbe(standby, passedProbe: null, before: long.MaxValue);
+        _samples.ConsiderProbe(standby, passedProbe: null, sampledBefore: long.MaxValue);
         _samples.Probe?.CommitsHash = 1;
         return _samples.GetProbe(standby, passedProbe: null);
     }
@@ -219,11 +219,11 @@ public sealed class WalSamplesTests
     private void Add(params (long AskedAt, ulong Position)[] samples)
     {
         foreach (var (sampledAt, position) in samples)
-            Add(sampledAt, Primary(position));
+            Add(sampledAt, PrimaryAt(position));
     }
 
     private void Add(long sampledAt, WalPosition primary) => _samples.Add(primary, sampledAt, sampledAt + FlushDelay);
 
-    private ReplayProgress GetProgress(ulong position, long oldest = 0) =>
-        _samples.GetProgress(new(true, position, 1) { Snapshot = new(oldest, oldest, 0) });
+    private ReplayProgress GetProgress(ulong position, long xmin = 0) =>
+        _samples.GetProgress(new(true, position, 1) { Snapshot = new(xmin, xmin, 0) });
 }

@@ -19,7 +19,7 @@ public sealed class CloseCountsTests
         Assert.Equal(kind, CloseReason.FromMessage(reason).Label);
 
     [Fact]
-    public void There_are_never_more_than_a_hundred_kinds_and_the_rest()
+    public void Kinds_beyond_the_first_hundred_are_counted_as_other()
     {
         CloseCounts counts = new();
         for (var i = 0; i < 1000; i++)
@@ -29,7 +29,7 @@ public sealed class CloseCountsTests
             );
 
         Assert.Equal(101, counts.All.Count());
-        Assert.Equal(1000, counts.All.Sum(entry => entry.Increment));
-        Assert.Equal(900, counts.All.Single(entry => entry.Reason == CloseCounts.Other).Increment);
+        Assert.Equal(1000, counts.All.Sum(entry => entry.Count));
+        Assert.Equal(900, counts.All.Single(entry => entry.Reason == CloseCounts.OtherReason).Count);
     }
 }

@@ -16,24 +16,24 @@ public sealed class LatencyBucketsTests
         Assert.Equal(bucket, s_buckets.IndexOf(ticks));
 
     [Fact]
-    public void A_value_is_above_the_bound_before_its_bucket_and_not_above_its_own() =>
+    public void A_value_lies_between_the_bounds_of_its_bucket() =>
         Gen.Long[1, 5_000L * TimeProvider.System.TimestampFrequency]
             .Seeded()
             .Sample(ticks =>
             {
                 var i = s_buckets.IndexOf(ticks);
                 var seconds = (double)ticks / TimeProvider.System.TimestampFrequency;
-                Assert.True(i == LatencyBuckets.BoundCount || seconds <= LatencyBuckets.Seconds(i) * 1.000001);
-                Assert.True(i == 0 || seconds > LatencyBuckets.Seconds(i - 1) * 0.999999);
+                Assert.True(i == LatencyBuckets.BoundCount || seconds <= LatencyBuckets.BoundSeconds(i) * 1.000001);
+                Assert.True(i == 0 || seconds > LatencyBuckets.BoundSeconds(i - 1) * 0.999999);
             });
 
     [Fact]
     public void Every_eighth_bound_is_a_power_of_two()
     {
-        Assert.Equal(1, LatencyBuckets.Seconds(-LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling));
+        Assert.Equal(1, LatencyBuckets.BoundSeconds(-LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling));
         Assert.Equal(
             0.0009765625,
-            LatencyBuckets.Seconds((-LatencyBuckets.MinExponent - 10) * LatencyBuckets.PerDoubling)
+            LatencyBuckets.BoundSeconds((-LatencyBuckets.MinExponent - 10) * LatencyBuckets.PerDoubling)
         );
     }
 
@@ -41,16 +41,16 @@ public sealed class LatencyBucketsTests
     public void Quantiles_are_the_bounds_of_their_buckets()
     {
         Latencies latencies = new(s_buckets);
-        var second = TimeProvider.System.TimestampFrequency;
+        var ticksPerSecond = TimeProvider.System.TimestampFrequency;
         latencies.Record(LatencyKind.Wait, 0, 90);
-        latencies.Record(LatencyKind.Wait, second, 9);
-        latencies.Record(LatencyKind.Wait, 4 * second);
+        latencies.Record(LatencyKind.Wait, ticksPerSecond, 9);
+        latencies.Record(LatencyKind.Wait, 4 * ticksPerSecond);
         LatencyStats stats = new();
         latencies.AddTo(LatencyKind.Wait, stats);
         latencies.AddTo(LatencyKind.Login, stats);
 
         Assert.Equal((100, 13.0), (stats.Count, stats.SumSeconds));
-        Assert.Equal(LatencyBuckets.Seconds(0), stats.Quantile(0.9));
+        Assert.Equal(LatencyBuckets.BoundSeconds(0), stats.Quantile(0.9));
         Assert.Equal(1, stats.Quantile(0.99));
         Assert.Equal(4, stats.Quantile(1));
         Assert.Equal(99, stats.CountUpTo(-LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling));

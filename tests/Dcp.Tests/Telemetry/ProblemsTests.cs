@@ -8,7 +8,7 @@ public sealed class ProblemsTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void Each_of_many_present_problems_is_new_once_and_ends_once()
+    public void Each_of_many_active_problems_is_added_once_and_resolved_once()
     {
         Problems problems = new(_time);
         string[] names = [.. Enumerable.Range(0, 300).Select(i => $"db{i}")];

@@ -8,15 +8,15 @@ public sealed class RateCounterTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void Events_of_the_second_before_count_as_far_as_they_are_within_reach()
+    public void The_previous_second_counts_in_proportion_to_its_overlap_with_the_window()
     {
         RateCounter rate = new(_time);
-        Count(rate, 8);
+        AddEvents(rate, 8);
         Assert.Equal((8, 8), (rate.PerSecond, rate.Peak));
 
         _time.Advance(1.25);
         Assert.Equal(6, rate.PerSecond);
-        Count(rate, 2);
+        AddEvents(rate, 2);
         Assert.Equal((8, 8), (rate.PerSecond, rate.Peak));
 
         _time.Advance(0.75);
@@ -31,12 +31,12 @@ public sealed class RateCounterTests
         RateCounter rate = new(_time);
         foreach (var pause in (double[])[1e3, 1e6, 1e8])
         {
-            Count(rate, 3);
+            AddEvents(rate, 3);
             _time.Advance(pause);
             Assert.Equal(0, rate.PerSecond);
         }
 
-        Count(rate, 1);
+        AddEvents(rate, 1);
         Assert.Equal((1, 3), (rate.PerSecond, rate.Peak));
     }
 
@@ -44,11 +44,11 @@ public sealed class RateCounterTests
     public void No_update_is_lost_between_threads()
     {
         RateCounter rate = new(_time);
-        Parallel.For(0, 4, _ => Count(rate, 10_000));
+        Parallel.For(0, 4, _ => AddEvents(rate, 10_000));
         Assert.Equal((40_000, 40_000), (rate.PerSecond, rate.Peak));
     }
 
-    private static void Count(RateCounter rate, int events)
+    private static void AddEvents(RateCounter rate, int events)
     {
         for (var i = 0; i < events; i++)
             rate.Increment();

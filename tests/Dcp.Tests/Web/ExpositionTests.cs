@@ -17,14 +17,14 @@ public sealed partial class ExpositionTests
         await using var web = await WebHarness.StartAsync();
         web.Harness.Connect("a", "app").Query("SELECT 1");
 
-        var (status, body, message) = await web.GetAsync("/metrics", WebHarness.Token, ("Accept", accept));
+        var (status, body, message) = await web.GetAsync("/metrics", WebHarness.ViewerToken, ("Accept", accept));
 
         Assert.Equal(200, status);
         Assert.Equal(type, message.Content.Headers.ContentType!.ToString());
-        var isOpen = accept.StartsWith("application", StringComparison.Ordinal);
-        Assert.Equal(isOpen, body.EndsWith("# EOF\n", StringComparison.Ordinal));
+        var isOpenMetrics = accept.StartsWith("application", StringComparison.Ordinal);
+        Assert.Equal(isOpenMetrics, body.EndsWith("# EOF\n", StringComparison.Ordinal));
         HashSet<string> declared = [];
-        HashSet<string> actual = [];
+        HashSet<string> seenSeries = [];
         foreach (var line in body.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
@@ -32,7 +32,7 @@ public sealed partial class ExpositionTests
             if (line[0] == '#')
                 continue;
             Assert.Matches(SampleRegex(), line);
-            Assert.True(actual.Add(line[..line.LastIndexOf(' ')]), $"twice: {line}");
+            Assert.True(seenSeries.Add(line[..line.LastIndexOf(' ')]), $"twice: {line}");
             var name = line.Split('{', ' ')[0];
             Assert.Contains(declared, known =>
                 name == known || name == known + "_total" || SuffixRegex().Replace(name, "") == known
@@ -64,7 +64,7 @@ public sealed partial class ExpositionTests
     }
 
     [Fact]
-    public void Buckets_are_cumulated_and_end_with_all()
+    public void Buckets_are_cumulative_and_end_with_Inf()
     {
         MetricFamily family = new("dcp.x", "s", MetricType.Histogram, "X.");
         family.Points.Add(new MetricPoint([], 0, CreateStats((0.001, 2), (0.5, 1), (100, 1))));
@@ -88,7 +88,7 @@ public sealed partial class ExpositionTests
         var histogram = ProtobufReader
             .Read(
                 ProtobufReader
-                    .Read(ProtobufReader.Undelimited(PrometheusProtobuf.Write([family])).Single())
+                    .Read(ProtobufReader.SplitDelimited(PrometheusProtobuf.Write([family])).Single())
                     .Single(field => field.Number == 4)
                     .Bytes
             )
@@ -97,16 +97,16 @@ public sealed partial class ExpositionTests
         var fields = ProtobufReader.Read(histogram);
 
         Assert.Equal(17UL, fields.Single(field => field.Number == 1).Value);
-        Assert.Equal(3, ProtobufReader.ZigZag(fields.Single(field => field.Number == 5).Value));
+        Assert.Equal(3, ProtobufReader.DecodeZigZag(fields.Single(field => field.Number == 5).Value));
         Assert.Equal(7UL, fields.Single(field => field.Number == 7).Value);
 
         // 1 s is bucket 0, 1.01 s bucket 1, 4 s bucket 16.
         var spans = fields
             .Where(field => field.Number == 12)
             .Select(field => ProtobufReader.Read(field.Bytes))
-            .Select(span => (ProtobufReader.ZigZag(span[0].Value), span[1].Value));
+            .Select(span => (ProtobufReader.DecodeZigZag(span[0].Value), span[1].Value));
         Assert.Equal([(0L, 2UL), (14L, 1UL)], spans);
-        Assert.Equal([3L, 2L, -3L], ProtobufReader.Packed(fields.Single(field => field.Number == 13).Bytes));
+        Assert.Equal([3L, 2L, -3L], ProtobufReader.ReadPackedSigned(fields.Single(field => field.Number == 13).Bytes));
     }
 
     private static LatencyStats CreateStats(params (double Seconds, int Times)[] values)

@@ -4,10 +4,12 @@ using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Web;
 
-/// <summary>The dashboard and the alerts of docs/grafana ask for nothing that a running dcp does not export.</summary>
+/// <summary>
+/// The dashboard and the alerts of docs/grafana use only metrics and labels that a running dcp exports.
+/// </summary>
 public sealed partial class GrafanaTests
 {
-    private const string More = """
+    private const string FrontendSection = """
         [frontend in]
         bind = 10.0.0.9:7000
         server one = 10.0.0.1:5432 check
@@ -19,8 +21,8 @@ public sealed partial class GrafanaTests
     [Fact]
     public async Task Every_metric_and_label_is_exported()
     {
-        var exported = await ExportedAsync();
-        var expressions = Dashboard().Concat(Alerts()).ToList();
+        var exported = await GetExportedLabelsAsync();
+        var expressions = GetDashboardExpressions().Concat(GetAlertExpressions()).ToList();
         Assert.True(expressions.Count > 40, $"{expressions.Count} expressions were found");
         foreach (var expression in expressions)
         {
@@ -33,7 +35,7 @@ public sealed partial class GrafanaTests
                     || word.StartsWith("process_", StringComparison.Ordinal)
                 )
                 .ToList();
-            // "up" is Prometheus' own: whether a node could be asked at all.
+            // "up" is Prometheus' own: whether a node could be scraped.
             Assert.True(names.Count > 0 || expression.StartsWith("up{", StringComparison.Ordinal), expression);
             HashSet<string> labels = [.. s_prometheusLabels];
             foreach (var name in names)
@@ -42,7 +44,7 @@ public sealed partial class GrafanaTests
                 labels.UnionWith(known);
             }
 
-            foreach (var label in Labels(expression))
+            foreach (var label in GetLabels(expression))
                 Assert.True(labels.Contains(label), $"no metric has the label {label}: {expression}");
         }
     }
@@ -68,11 +70,11 @@ public sealed partial class GrafanaTests
     }
 
     [Fact]
-    public void Panels_stand_side_by_side_and_each_has_a_number_of_its_own()
+    public void Panels_do_not_overlap_and_have_unique_ids()
     {
-        var panels = Document().RootElement.GetProperty("panels").EnumerateArray().ToList();
+        var panels = ReadDashboard().RootElement.GetProperty("panels").EnumerateArray().ToList();
         Assert.Equal(panels.Count, panels.Select(panel => panel.GetProperty("id").GetInt32()).Distinct().Count());
-        HashSet<(int, int)> taken = [];
+        HashSet<(int, int)> occupiedCells = [];
         foreach (var gridPosition in panels.Select(panel => panel.GetProperty("gridPos")))
         {
             var (x, y, w, h) = (
@@ -85,17 +87,17 @@ public sealed partial class GrafanaTests
             for (var i = x; i < x + w; i++)
             {
                 for (var j = y; j < y + h; j++)
-                    Assert.True(taken.Add((i, j)), $"two panels at {i}, {j}");
+                    Assert.True(occupiedCells.Add((i, j)), $"two panels at {i}, {j}");
             }
         }
 
         static int GetCoordinate(JsonElement gridPosition, string name) => gridPosition.GetProperty(name).GetInt32();
     }
 
-    /// <summary>Labels by the name of a metric as it is asked for.</summary>
-    private static async Task<Dictionary<string, HashSet<string>>> ExportedAsync()
+    /// <summary>Returns the exported labels by the metric's name in PromQL.</summary>
+    private static async Task<Dictionary<string, HashSet<string>>> GetExportedLabelsAsync()
     {
-        await using var web = await WebHarness.StartAsync(extra: More);
+        await using var web = await WebHarness.StartAsync(extra: FrontendSection);
         var client = web.Harness.Connect("a", "app");
         client.Query("SELECT 1");
         web.Harness.Connect("b", "nonesuch");
@@ -117,12 +119,12 @@ public sealed partial class GrafanaTests
         return exported;
     }
 
-    private static JsonDocument Document() =>
+    private static JsonDocument ReadDashboard() =>
         JsonDocument.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs", "grafana", "dcp.json")));
 
-    private static IEnumerable<string> Dashboard()
+    private static IEnumerable<string> GetDashboardExpressions()
     {
-        using var document = Document();
+        using var document = ReadDashboard();
         var root = document.RootElement;
         foreach (var panel in root.GetProperty("panels").EnumerateArray())
         {
@@ -144,7 +146,7 @@ public sealed partial class GrafanaTests
     }
 
     /// <summary>The values of <c>expr:</c>, on one line or as a block.</summary>
-    private static IEnumerable<string> Alerts()
+    private static IEnumerable<string> GetAlertExpressions()
     {
         var lines = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "grafana", "alerts.yml"));
         for (var i = 0; i < lines.Length; i++)
@@ -168,16 +170,16 @@ public sealed partial class GrafanaTests
     private static string StripLiterals(string expression) =>
         GroupingRegex().Replace(SelectorRegex().Replace(QuotedRegex().Replace(expression, ""), ""), "");
 
-    private static IEnumerable<string> Labels(string expression)
+    private static IEnumerable<string> GetLabels(string expression)
     {
-        var bare = QuotedRegex().Replace(expression, "");
+        var unquoted = QuotedRegex().Replace(expression, "");
         return SelectorRegex()
-            .Matches(bare)
+            .Matches(unquoted)
             .SelectMany(match => LabelOfSelectorRegex().Matches(match.Value))
             .Select(match => match.Groups[1].Value)
             .Concat(
                 GroupingRegex()
-                    .Matches(bare)
+                    .Matches(unquoted)
                     .SelectMany(match => match.Groups[1].Value.Split(','))
                     .Select(label => label.Trim())
             );

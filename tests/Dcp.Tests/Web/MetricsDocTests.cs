@@ -8,10 +8,10 @@ namespace Dcp.Tests.Web;
 /// <summary>Keeps the tables of docs/monitoring.md equal to dcp's metrics and to the alerts.</summary>
 public sealed partial class MetricsDocTests
 {
-    private const string Page = "docs/monitoring.md";
+    private const string PagePath = "docs/monitoring.md";
 
     /// <summary>Labels that the page explains only once.</summary>
-    private static readonly string[] s_common =
+    private static readonly string[] s_commonLabels =
     [
         "db_client_connection_pool_name",
         "db_namespace",
@@ -31,7 +31,7 @@ public sealed partial class MetricsDocTests
         harness.Connect("a", "app").Query("SELECT 1");
         harness.Connect("b", "nonesuch");
         GeneratedPart.Check(
-            Page,
+            PagePath,
             "metrics",
             GeneratedPart.Table(
                 "metric | kind | meaning",
@@ -47,13 +47,13 @@ public sealed partial class MetricsDocTests
     [Fact]
     public void The_page_has_every_alert() =>
         GeneratedPart.Check(
-            Page,
+            PagePath,
             "alerts",
             GeneratedPart.Table(
                 "alert | severity | fires when | what to do",
                 from Match match in AlertRegex().Matches(Repository.Read("docs/grafana/alerts.yml"))
-                select $"`{match.Groups[1].Value}` | {match.Groups[2].Value} | {Plain(match.Groups[3].Value)} | "
-                    + Plain(match.Groups[4].Value)
+                select $"`{match.Groups[1].Value}` | {match.Groups[2].Value} | {StripTemplates(match.Groups[3].Value)} | "
+                    + StripTemplates(match.Groups[4].Value)
             )
         );
 
@@ -63,7 +63,7 @@ public sealed partial class MetricsDocTests
             .Points.SelectMany(point => point.Labels)
             .Select(label => PrometheusNames.Convert(label.Name))
             .Distinct()
-            .Except(s_common);
+            .Except(s_commonLabels);
         var text = string.Join(',', labels);
         return text.Length > 0 ? $"{{{text}}}" : "";
     }
@@ -72,7 +72,7 @@ public sealed partial class MetricsDocTests
         family.Type is MetricType.Counter or MetricType.Histogram ? family.Type.ToString().ToLowerInvariant() : "gauge";
 
     /// <summary>Replaces the parts that Prometheus fills in by an ellipsis.</summary>
-    private static string Plain(string text) => TemplateRegex().Replace(text.Trim('"'), "…");
+    private static string StripTemplates(string text) => TemplateRegex().Replace(text.Trim('"'), "…");
 
     [GeneratedRegex(
         @"- alert: (\w+)\n.*?severity: (\w+).*?summary: ([^\n]*)\n\s*description: ([^\n]*)",

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Dcp.Tests.Web;
 
-/// <summary>A message that was read: values by their field's name.</summary>
+/// <summary>A decoded OTLP message, with its values by field name.</summary>
 internal sealed class OtlpNode
 {
     private readonly List<(string Name, object Value)> _fields = [];

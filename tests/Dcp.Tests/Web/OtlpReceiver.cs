@@ -8,17 +8,17 @@ namespace Dcp.Tests.Web;
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly HttpListener _listener = new();
-    private readonly Task _loop;
-    private readonly SemaphoreSlim _received = new(0);
+    private readonly Task _serveTask;
+    private readonly SemaphoreSlim _requestSignal = new(0);
 
-    /// <summary>A listener that is being closed may leave a new wait unanswered forever.</summary>
+    /// <summary>Ends the accept loop: GetContextAsync may never complete on a listener that is being closed.</summary>
     private readonly CancellationTokenSource _stop = new();
 
     internal OtlpReceiver()
     {
         _listener.Prefixes.Add($"http://127.0.0.1:{Port}/");
         _listener.Start();
-        _loop = Task.Run(ServeAsync);
+        _serveTask = Task.Run(ServeAsync);
     }
 
     internal int Port { get; } = Ports.Reserve();
@@ -31,11 +31,11 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     internal byte[] ResponseBody { get; set; } = [];
 
-    /// <summary>The next one that came.</summary>
-    internal async Task<(string Path, string? Type, string? Key, byte[] Body)> NextAsync()
+    /// <summary>Waits for the next request, and dequeues it.</summary>
+    internal async Task<(string Path, string? Type, string? Key, byte[] Body)> ReadRequestAsync()
     {
         Assert.True(
-            await _received.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken),
+            await _requestSignal.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken),
             "no metrics came"
         );
         Assert.True(Requests.TryDequeue(out var request));
@@ -46,9 +46,9 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     {
         await _stop.CancelAsync();
         _listener.Close();
-        await _loop;
+        await _serveTask;
         _stop.Dispose();
-        _received.Dispose();
+        _requestSignal.Dispose();
     }
 
     private async Task ServeAsync()
@@ -82,11 +82,11 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                             or OperationCanceledException
                 )
             {
-                // The receiver ends, or the client has left before the response, as an exporter does at its end.
+                // The receiver is stopping, or the client left before the response, as an exporter does at shutdown.
                 continue;
             }
 
-            _received.Release();
+            _requestSignal.Release();
         }
     }
 }

@@ -7,8 +7,8 @@ namespace Dcp.Tests.Web;
 /// <summary>Statements as spans (otlp_traces_endpoint), as a receiver gets them.</summary>
 public sealed class OtlpSpansTests
 {
-    private const string Trace = "5bd66ef5095369c7b0d1f8f4bd33716a";
-    private const string Parent = "c532cb4098ac3dd2";
+    private const string TraceId = "5bd66ef5095369c7b0d1f8f4bd33716a";
+    private const string ParentSpanId = "c532cb4098ac3dd2";
 
     [Fact]
     public async Task A_statement_joins_the_trace_of_its_application_with_its_wait_as_a_span_of_its_own()
@@ -18,30 +18,33 @@ public sealed class OtlpSpansTests
         var (one, two) = (world.Login(), world.Login());
         one.SendQuery("sleep 900");
         world.Run();
-        two.SendQuery($"sleep 100 /*traceparent='00-{Trace}-{Parent}-01'*/");
+        two.SendQuery($"sleep 100 /*traceparent='00-{TraceId}-{ParentSpanId}-01'*/");
         world.AdvanceSeconds(2);
-        one.Execute($"echo 1 /*traceparent='00-{Trace}-{Parent}-00'*/");
+        one.Execute($"echo 1 /*traceparent='00-{TraceId}-{ParentSpanId}-00'*/");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
-        var (path, type, _, body) = await receiver.NextAsync();
+        var (path, type, _, body) = await receiver.ReadRequestAsync();
         Assert.Equal(("/v1/traces", "application/x-protobuf"), (path, type));
         var resource = OtlpReader.ReadSpans(body).Node("resource_spans");
         Assert.Equal("dcp", resource.Node("resource").Attributes["service.name"]);
         var spans = resource.Node("scope_spans").Nodes("spans").ToArray();
         Assert.Equal(2, spans.Length);
-        var (call, wait) = (spans[0], spans[1]);
-        Assert.Equal((Trace, Parent), (Hex(call, "trace_id"), Hex(call, "parent_span_id")));
-        Assert.Equal((Trace, Hex(call, "span_id")), (Hex(wait, "trace_id"), Hex(wait, "parent_span_id")));
-        Assert.Equal((1_000_000_000UL, 900_000_000UL), (Duration(call), Duration(wait)));
-        Assert.Equal(call.Value<ulong>("start_time_unix_nano"), wait.Value<ulong>("start_time_unix_nano"));
+        var (statementSpan, waitSpan) = (spans[0], spans[1]);
+        Assert.Equal((TraceId, ParentSpanId), (Hex(statementSpan, "trace_id"), Hex(statementSpan, "parent_span_id")));
+        Assert.Equal(
+            (TraceId, Hex(statementSpan, "span_id")),
+            (Hex(waitSpan, "trace_id"), Hex(waitSpan, "parent_span_id"))
+        );
+        Assert.Equal((1_000_000_000UL, 900_000_000UL), (Duration(statementSpan), Duration(waitSpan)));
+        Assert.Equal(statementSpan.Value<ulong>("start_time_unix_nano"), waitSpan.Value<ulong>("start_time_unix_nano"));
         Assert.Equal(
             ("SLEEP", 3UL, "wait for a server", 1UL),
             (
-                call.Value<string>("name"),
-                call.Value<ulong>("kind"),
-                wait.Value<string>("name"),
-                wait.Value<ulong>("kind")
+                statementSpan.Value<string>("name"),
+                statementSpan.Value<ulong>("kind"),
+                waitSpan.Value<string>("name"),
+                waitSpan.Value<ulong>("kind")
             )
         );
         Assert.Equal(
@@ -57,14 +60,14 @@ public sealed class OtlpSpansTests
                 ["server.port"] = "5432",
                 ["db.response.returned_rows"] = "0",
             },
-            call.Attributes
+            statementSpan.Attributes
         );
-        Assert.False(call.Has("status"));
+        Assert.False(statementSpan.Has("status"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task With_a_share_of_all_each_statement_is_sent_and_an_error_has_its_code()
+    public async Task At_a_share_of_100_percent_each_statement_is_sent_with_its_error_code()
     {
         await using OtlpReceiver receiver = new();
         await using var world = Start(receiver, "100%");
@@ -73,7 +76,7 @@ public sealed class OtlpSpansTests
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
         var span = OtlpReader
-            .ReadSpans((await receiver.NextAsync()).Body)
+            .ReadSpans((await receiver.ReadRequestAsync()).Body)
             .Node("resource_spans")
             .Node("scope_spans")
             .Node("spans");
@@ -95,7 +98,7 @@ public sealed class OtlpSpansTests
         for (var i = 0; i < 3; i++)
         {
             client.Execute("echo 1");
-            await receiver.NextAsync();
+            await receiver.ReadRequestAsync();
         }
 
         await exporter.DisposeAsync();
@@ -114,7 +117,7 @@ public sealed class OtlpSpansTests
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
         var attributes = OtlpReader
-            .ReadSpans((await receiver.NextAsync()).Body)
+            .ReadSpans((await receiver.ReadRequestAsync()).Body)
             .Node("resource_spans")
             .Node("scope_spans")
             .Nodes("spans")
@@ -137,28 +140,28 @@ public sealed class OtlpSpansTests
         world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
-        await receiver.NextAsync();
+        await receiver.ReadRequestAsync();
         receiver.Status = 200;
 
-        Assert.Equal((1, 0), await CountedAsync(world));
+        Assert.Equal((1, 0), await WaitForSpanCountsAsync(world));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Nothing_is_sent_before_the_time_that_a_receiver_names()
+    public async Task Nothing_is_sent_before_Retry_After_has_passed()
     {
         await using OtlpReceiver receiver = new() { Status = 429, RetryAfter = "1800" };
         await using var world = Start(receiver, "100%");
         world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
-        await receiver.NextAsync();
+        await receiver.ReadRequestAsync();
         await WaitUntilAsync(() => world.Log.Count("retrying in 1800 s") == 1);
         Assert.Equal(0, world.Pooler.Host.Spans.DroppedCount);
 
         await exporter.DisposeAsync();
         Assert.Empty(receiver.Requests);
-        Assert.Equal((0, 1), await CountedAsync(world));
+        Assert.Equal((0, 1), await WaitForSpanCountsAsync(world));
         world.AssertClean();
     }
 
@@ -174,14 +177,14 @@ public sealed class OtlpSpansTests
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
-        Assert.Equal((2, 1), await CountedAsync(world, spans: 3));
+        Assert.Equal((2, 1), await WaitForSpanCountsAsync(world, spans: 3));
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("0.1%", 0.001)]
     [InlineData("100", 1)]
-    public void A_share_is_a_percentage(string text, double share)
+    public void Otlp_traces_share_is_parsed_as_a_percentage(string text, double share)
     {
         var (config, _) = ConfigLoader.LoadText(
             "[pgbouncer]\nauth_type = any\n[databases]\na = host=x user=u\n[metrics]\n"
@@ -206,7 +209,7 @@ public sealed class OtlpSpansTests
             """
         );
 
-    private static async Task<(long Sent, long Lost)> CountedAsync(World world, int spans = 1)
+    private static async Task<(long Sent, long Lost)> WaitForSpanCountsAsync(World world, int spans = 1)
     {
         var queue = world.Pooler.Host.Spans;
         await WaitUntilAsync(() => queue.SentCount + queue.DroppedCount >= spans);

@@ -10,7 +10,7 @@ namespace Dcp.Tests.Web;
 public sealed class OtlpTests
 {
     [Fact]
-    public async Task A_receiver_gets_every_metric_by_the_conventions_names()
+    public async Task Metrics_are_exported_under_OpenTelemetry_s_conventional_names()
     {
         await using OtlpReceiver receiver = new();
         await using var harness = await PoolerHarness.StartAsync();
@@ -24,12 +24,15 @@ public sealed class OtlpTests
             }
         );
 
-        var (path, type, key, body) = await receiver.NextAsync();
+        var (path, type, key, body) = await receiver.ReadRequestAsync();
         Assert.Equal(("/v1/metrics", "application/x-protobuf", "secret"), (path, type, key));
         var resource = OtlpReader.Read(body).Node("resource_metrics");
-        var about = resource.Node("resource").Attributes;
-        Assert.Equal(("front", "test"), (about["service.name"], about["deployment.environment.name"]));
-        Assert.Equal(Environment.MachineName, about["host.name"]);
+        var resourceAttributes = resource.Node("resource").Attributes;
+        Assert.Equal(
+            ("front", "test"),
+            (resourceAttributes["service.name"], resourceAttributes["deployment.environment.name"])
+        );
+        Assert.Equal(Environment.MachineName, resourceAttributes["host.name"]);
         Assert.Equal("dcp", resource.Node("scope_metrics").Node("scope").Value<string>("name"));
         var metrics = resource
             .Node("scope_metrics")
@@ -60,7 +63,7 @@ public sealed class OtlpTests
     }
 
     [Fact]
-    public async Task A_histogram_s_buckets_are_where_the_time_was()
+    public async Task A_measured_wait_falls_into_the_matching_histogram_bucket()
     {
         await using var harness = await PoolerHarness.StartAsync("default_pool_size = 1");
         var first = harness.Connect("a", "app");
@@ -74,7 +77,7 @@ public sealed class OtlpTests
         exporter.Configure(CreateConfig(receiver));
 
         var wait = OtlpReader
-            .Read((await receiver.NextAsync()).Body)
+            .Read((await receiver.ReadRequestAsync()).Body)
             .Node("resource_metrics")
             .Node("scope_metrics")
             .Nodes("metrics")
@@ -105,7 +108,7 @@ public sealed class OtlpTests
         await using OtlpExporter exporter = new(harness.Pooler, TimeProvider.System);
         exporter.Configure(CreateConfig(receiver));
         for (var i = 0; i < 3; i++)
-            await receiver.NextAsync();
+            await receiver.ReadRequestAsync();
         receiver.Status = 200;
         await WaitForLogAsync(log, "is accepting metrics again");
 
@@ -126,13 +129,13 @@ public sealed class OtlpTests
         await WaitForLogAsync(log, "otlp: sending metrics to");
         await exporter.DisposeAsync();
 
-        Assert.NotEmpty((await receiver.NextAsync()).Body);
+        Assert.NotEmpty((await receiver.ReadRequestAsync()).Body);
         Assert.Empty(receiver.Requests);
     }
 
     /// <summary>A native build adds its commit to the version.</summary>
     [Fact]
-    public async Task A_version_with_a_commit_is_a_valid_name_of_the_sender()
+    public async Task A_version_with_a_commit_is_a_valid_user_agent()
     {
         await using OtlpReceiver receiver = new();
         await using var harness = await PoolerHarness.StartAsync();
@@ -185,7 +188,7 @@ public sealed class OtlpTests
     }
 
     [Fact]
-    public void Responses_that_make_no_sense_are_not_a_problem()
+    public void Malformed_responses_are_ignored()
     {
         Assert.Null(OtlpResponse.Read([], "metrics").Problem);
         Assert.Null(OtlpResponse.Read([0x0a, 0xff], "metrics").Problem);

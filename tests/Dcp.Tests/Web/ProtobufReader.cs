@@ -6,27 +6,27 @@ internal static class ProtobufReader
     internal sealed record Field(int Number, ulong Value, byte[] Bytes);
 
     internal static List<Field> Read(ReadOnlySpan<byte> bytes) =>
-        [.. Fields(bytes).Select(field => new Field(field.Number, field.Value, field.Bytes))];
+        [.. ReadRawFields(bytes).Select(field => new Field(field.Number, field.Value, field.Bytes))];
 
-    internal static List<(int Number, int WireType, ulong Value, byte[] Bytes)> Fields(ReadOnlySpan<byte> bytes)
+    internal static List<(int Number, int WireType, ulong Value, byte[] Bytes)> ReadRawFields(ReadOnlySpan<byte> bytes)
     {
         List<(int, int, ulong, byte[])> fields = [];
         while (!bytes.IsEmpty)
         {
-            var tag = Varint(ref bytes);
+            var tag = ReadVarint(ref bytes);
             var number = (int)(tag >> 3);
             var type = (int)(tag & 7);
             switch (type)
             {
                 case 0:
-                    fields.Add((number, type, Varint(ref bytes), []));
+                    fields.Add((number, type, ReadVarint(ref bytes), []));
                     break;
                 case 1:
                     fields.Add((number, type, BitConverter.ToUInt64(bytes), bytes[..8].ToArray()));
                     bytes = bytes[8..];
                     break;
                 case 2:
-                    var length = (int)Varint(ref bytes);
+                    var length = (int)ReadVarint(ref bytes);
                     fields.Add((number, type, 0, bytes[..length].ToArray()));
                     bytes = bytes[length..];
                     break;
@@ -38,12 +38,12 @@ internal static class ProtobufReader
         return fields;
     }
 
-    internal static List<byte[]> Undelimited(ReadOnlySpan<byte> bytes)
+    internal static List<byte[]> SplitDelimited(ReadOnlySpan<byte> bytes)
     {
         List<byte[]> messages = [];
         while (!bytes.IsEmpty)
         {
-            var length = (int)Varint(ref bytes);
+            var length = (int)ReadVarint(ref bytes);
             messages.Add(bytes[..length].ToArray());
             bytes = bytes[length..];
         }
@@ -51,25 +51,25 @@ internal static class ProtobufReader
         return messages;
     }
 
-    internal static List<long> Packed(ReadOnlySpan<byte> bytes)
+    internal static List<long> ReadPackedSigned(ReadOnlySpan<byte> bytes)
     {
         List<long> values = [];
         while (!bytes.IsEmpty)
-            values.Add(ZigZag(Varint(ref bytes)));
+            values.Add(DecodeZigZag(ReadVarint(ref bytes)));
         return values;
     }
 
-    internal static List<ulong> PackedUnsigned(ReadOnlySpan<byte> bytes)
+    internal static List<ulong> ReadPackedUnsigned(ReadOnlySpan<byte> bytes)
     {
         List<ulong> values = [];
         while (!bytes.IsEmpty)
-            values.Add(Varint(ref bytes));
+            values.Add(ReadVarint(ref bytes));
         return values;
     }
 
-    internal static long ZigZag(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
+    internal static long DecodeZigZag(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
 
-    private static ulong Varint(ref ReadOnlySpan<byte> bytes)
+    private static ulong ReadVarint(ref ReadOnlySpan<byte> bytes)
     {
         ulong value = 0;
         for (var shift = 0; ; shift += 7)

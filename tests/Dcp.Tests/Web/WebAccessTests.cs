@@ -5,7 +5,7 @@ namespace Dcp.Tests.Web;
 
 public sealed class WebAccessTests
 {
-    private static readonly (string, string) s_header = ("X-Dcp-Csrf", "1");
+    private static readonly (string, string) s_csrfHeader = ("X-Dcp-Csrf", "1");
 
     [Theory]
     [InlineData("/metrics")]
@@ -21,8 +21,8 @@ public sealed class WebAccessTests
 
         Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path)).Status);
         Assert.Equal(401, (await web.GetAsync(path, "0123456789abcdef-wrong")).Status);
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.Basic("anna", "wrong"))).Status);
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.Basic("nobody", "secret"))).Status);
+        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.BasicAuth("anna", "wrong"))).Status);
+        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.BasicAuth("nobody", "secret"))).Status);
         Assert.Equal(
             401,
             (
@@ -54,9 +54,9 @@ public sealed class WebAccessTests
         await using var web = await WebHarness.StartAsync();
         Assert.Equal((200, "ready\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
 
-        web.Harness.Pooler.Host.Draining.Begin(System.Net.IPAddress.Loopback);
+        web.Harness.Pooler.Host.DrainingAddresses.Begin(System.Net.IPAddress.Loopback);
         Assert.Equal((503, "draining\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
-        web.Harness.Pooler.Host.Draining.Cancel(System.Net.IPAddress.Loopback);
+        web.Harness.Pooler.Host.DrainingAddresses.Cancel(System.Net.IPAddress.Loopback);
         Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/ready")).Status);
 
         web.Harness.Pooler.Shutdown(Dcp.Server.Admin.ShutdownMode.WaitForClients);
@@ -69,14 +69,20 @@ public sealed class WebAccessTests
         await using var web = await WebHarness.StartAsync();
         foreach (
             var credentials in (AuthenticationHeaderValue[])
-                [new("Bearer", WebHarness.Token), WebHarness.Basic("ben", "other")]
+                [new("Bearer", WebHarness.ViewerToken), WebHarness.BasicAuth("ben", "other")]
         )
         {
             Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/status", credentials)).Status);
             Assert.Equal(
                 403,
                 (
-                    await web.SendAsync(HttpMethod.Post, "/api/action", credentials, """{"action":"pause"}""", s_header)
+                    await web.SendAsync(
+                        HttpMethod.Post,
+                        "/api/action",
+                        credentials,
+                        """{"action":"pause"}""",
+                        s_csrfHeader
+                    )
                 ).Status
             );
         }
@@ -85,7 +91,7 @@ public sealed class WebAccessTests
     }
 
     [Fact]
-    public async Task An_operator_acts_with_the_header_that_a_foreign_page_cannot_send()
+    public async Task An_operator_s_action_needs_the_CSRF_header_and_the_same_origin()
     {
         await using var web = await WebHarness.StartAsync();
         AuthenticationHeaderValue token = new("Bearer", WebHarness.OperatorToken);
@@ -100,7 +106,7 @@ public sealed class WebAccessTests
                     "/api/action",
                     token,
                     pause,
-                    s_header,
+                    s_csrfHeader,
                     ("Origin", "http://example.com")
                 )
             ).Status
@@ -113,19 +119,19 @@ public sealed class WebAccessTests
                     "/api/action",
                     token,
                     pause,
-                    s_header,
+                    s_csrfHeader,
                     ("Sec-Fetch-Site", "cross-site")
                 )
             ).Status
         );
         Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
 
-        Assert.Equal(200, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_header)).Status);
+        Assert.Equal(200, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_csrfHeader)).Status);
         Assert.True(web.Harness.Pooler.Host.Pools.IsAllPaused);
-        Assert.Equal(409, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_header)).Status);
+        Assert.Equal(409, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_csrfHeader)).Status);
         Assert.Equal(
             200,
-            (await web.SendAsync(HttpMethod.Post, "/api/action", token, """{"action":"resume"}""", s_header)).Status
+            (await web.SendAsync(HttpMethod.Post, "/api/action", token, """{"action":"resume"}""", s_csrfHeader)).Status
         );
         Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
     }
@@ -155,7 +161,7 @@ public sealed class WebAccessTests
                     "/api/action",
                     new("Bearer", WebHarness.OperatorToken),
                     body,
-                    s_header
+                    s_csrfHeader
                 )
             ).Status
         );
@@ -179,12 +185,21 @@ public sealed class WebAccessTests
         var cookie = message.Headers.GetValues("Set-Cookie").Single();
         Assert.Contains("; HttpOnly; SameSite=Strict", cookie, StringComparison.Ordinal);
         var csrf = JsonDocument.Parse(body).RootElement.GetProperty("csrf").GetString()!;
-        var sent = ("Cookie", cookie.Split(';')[0]);
+        var cookieHeader = ("Cookie", cookie.Split(';')[0]);
 
-        Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, sent)).Status);
+        Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, cookieHeader)).Status);
         Assert.Equal(
             403,
-            (await web.SendAsync(HttpMethod.Post, "/api/action", null, """{"action":"pause"}""", sent, s_header)).Status
+            (
+                await web.SendAsync(
+                    HttpMethod.Post,
+                    "/api/action",
+                    null,
+                    """{"action":"pause"}""",
+                    cookieHeader,
+                    s_csrfHeader
+                )
+            ).Status
         );
         Assert.Equal(
             200,
@@ -194,16 +209,16 @@ public sealed class WebAccessTests
                     "/api/action",
                     null,
                     """{"action":"pause"}""",
-                    sent,
+                    cookieHeader,
                     ("X-Dcp-Csrf", csrf)
                 )
             ).Status
         );
         Assert.Equal(
             200,
-            (await web.SendAsync(HttpMethod.Post, "/api/logout", null, "{}", sent, ("X-Dcp-Csrf", csrf))).Status
+            (await web.SendAsync(HttpMethod.Post, "/api/logout", null, "{}", cookieHeader, ("X-Dcp-Csrf", csrf))).Status
         );
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, sent)).Status);
+        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, cookieHeader)).Status);
     }
 
     [Fact]
@@ -212,7 +227,7 @@ public sealed class WebAccessTests
         await using var harness = await Dcp.Tests.Admin.PoolerHarness.StartAsync("[web]\nlisten = 127.0.0.1:1");
         var config = harness.Pooler.Host.Registry.Config.Web! with
         {
-            Listen = [new Dcp.Server.Config.BindAddress("127.0.0.1", 0)],
+            ListenAddresses = [new Dcp.Server.Config.BindAddress("127.0.0.1", 0)],
         };
         await using var server = await Dcp.Server.Web.WebServer.StartAsync(harness.Pooler, config, TimeProvider.System);
         using HttpClient client = new() { BaseAddress = new Uri(server.Addresses.Single()) };
@@ -222,9 +237,9 @@ public sealed class WebAccessTests
             await client.GetStringAsync("/api/me", TestContext.Current.CancellationToken),
             StringComparison.Ordinal
         );
-        using HttpRequestMessage rebound = new(HttpMethod.Get, "/api/status");
-        rebound.Headers.Host = "evil.example.com";
-        using var response = await client.SendAsync(rebound, TestContext.Current.CancellationToken);
+        using HttpRequestMessage dnsRebindingRequest = new(HttpMethod.Get, "/api/status");
+        dnsRebindingRequest.Headers.Host = "evil.example.com";
+        using var response = await client.SendAsync(dnsRebindingRequest, TestContext.Current.CancellationToken);
         Assert.Equal(421, (int)response.StatusCode);
     }
 

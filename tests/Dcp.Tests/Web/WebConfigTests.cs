@@ -4,20 +4,20 @@ namespace Dcp.Tests.Web;
 
 public sealed class WebConfigTests
 {
-    private const string Head = "[databases]\na = host=x\n[pgbouncer]\nauth_type=any\n[web]\n";
+    private const string ConfigPrefix = "[databases]\na = host=x\n[pgbouncer]\nauth_type=any\n[web]\n";
 
     [Fact]
     public void Users_tokens_and_settings_are_read()
     {
         var scram = Dcp.Wire.Authentication.ScramVerifier.Create("x"u8).ToString();
         var (config, problems) = ConfigLoader.LoadText(
-            $"{Head}listen = 127.0.0.1:8404, [::1]:8404\nuser anna = operator {scram}\nuser ben = viewer two words\ntoken prom = viewer 0123456789abcdef\n",
+            $"{ConfigPrefix}listen = 127.0.0.1:8404, [::1]:8404\nuser anna = operator {scram}\nuser ben = viewer two words\ntoken prom = viewer 0123456789abcdef\n",
             "t.ini"
         );
 
         Assert.DoesNotContain(problems, problem => problem.Severity == ProblemSeverity.Error);
         var web = config!.Web!;
-        Assert.Equal(["127.0.0.1:8404", "[::1]:8404"], web.Listen.Select(address => address.ToString()));
+        Assert.Equal(["127.0.0.1:8404", "[::1]:8404"], web.ListenAddresses.Select(address => address.ToString()));
         Assert.Equal(
             ["anna Operator False", "ben Viewer False", "prom Viewer True"],
             web.Users.Select(user => $"{user.Name} {user.Role} {user.IsToken}")
@@ -34,7 +34,7 @@ public sealed class WebConfigTests
     [InlineData("listen =")]
     public void A_wrong_listen_is_one_error(string line)
     {
-        var (config, problems) = ConfigLoader.LoadText($"{Head}{line}\n", "t.ini");
+        var (config, problems) = ConfigLoader.LoadText($"{ConfigPrefix}{line}\n", "t.ini");
 
         Assert.Null(config);
         Assert.Equal(6, Assert.Single(problems, problem => problem.Severity == ProblemSeverity.Error).Line);
@@ -66,7 +66,7 @@ public sealed class WebConfigTests
     [InlineData("lisen = 127.0.0.1:8404\n", "unknown setting \"lisen\"; did you mean \"listen\"?")]
     public void Errors_in_the_section_web_are_reported(string section, params string[] expected)
     {
-        var (config, problems) = ConfigLoader.LoadText(Head + section, "t.ini");
+        var (config, problems) = ConfigLoader.LoadText(ConfigPrefix + section, "t.ini");
 
         Assert.Null(config);
         Assert.All(expected, text =>
@@ -80,10 +80,10 @@ public sealed class WebConfigTests
     [InlineData("listen = /run/dcp/web.sock\n")]
     [InlineData("listen = 127.9.9.9:1, [::1]:2\n")]
     public void On_the_loopback_or_by_opt_in_no_further_setting_is_needed(string section) =>
-        Assert.NotNull(ConfigLoader.LoadText(Head + section, "t.ini").Config);
+        Assert.NotNull(ConfigLoader.LoadText(ConfigPrefix + section, "t.ini").Config);
 
     [Fact]
-    public void A_token_is_known_by_itself_or_by_its_hash()
+    public void A_token_may_be_configured_in_plain_text_or_as_a_hash()
     {
         var hash = "SHA-256$" + Convert.ToHexString(System.Security.Cryptography.SHA256.HashData("0123456789abcdef"u8));
         Assert.True(WebToken.Matches("0123456789abcdef", "0123456789abcdef"));

@@ -6,10 +6,10 @@ using Dcp.Tests.Admin;
 
 namespace Dcp.Tests.Web;
 
-/// <summary>A pooler in memory whose page is on a real socket.</summary>
+/// <summary>An in-memory pooler whose web server listens on a real socket.</summary>
 internal sealed class WebHarness : IAsyncDisposable
 {
-    internal const string Token = "0123456789abcdef-viewer";
+    internal const string ViewerToken = "0123456789abcdef-viewer";
     internal const string OperatorToken = "0123456789abcdef-operator";
 
     private WebHarness(PoolerHarness harness, WebServer server)
@@ -34,9 +34,12 @@ internal sealed class WebHarness : IAsyncDisposable
     )
     {
         var harness = await PoolerHarness.StartAsync(
-            $"{extra}\n[web]\nlisten = 127.0.0.1:1\ntoken look = viewer {Token}\ntoken act = operator {OperatorToken}\n{web}"
+            $"{extra}\n[web]\nlisten = 127.0.0.1:1\ntoken look = viewer {ViewerToken}\ntoken act = operator {OperatorToken}\n{web}"
         );
-        var config = harness.Pooler.Host.Registry.Config.Web! with { Listen = [new BindAddress("127.0.0.1", 0)] };
+        var config = harness.Pooler.Host.Registry.Config.Web! with
+        {
+            ListenAddresses = [new BindAddress("127.0.0.1", 0)],
+        };
         return new WebHarness(harness, await WebServer.StartAsync(harness.Pooler, config, TimeProvider.System));
     }
 
@@ -64,11 +67,11 @@ internal sealed class WebHarness : IAsyncDisposable
 
     internal Task<(int Status, string Body, HttpResponseMessage Message)> GetAsync(
         string path,
-        string token = Token,
+        string token = ViewerToken,
         params (string Name, string Value)[] headers
     ) => SendAsync(HttpMethod.Get, path, new AuthenticationHeaderValue("Bearer", token), null, headers);
 
-    internal static AuthenticationHeaderValue Basic(string user, string password) =>
+    internal static AuthenticationHeaderValue BasicAuth(string user, string password) =>
         new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
 
     public async ValueTask DisposeAsync()

@@ -28,14 +28,14 @@ public sealed class WebLoginTests : IDisposable
         string name,
         string users,
         string secret,
-        bool holds
+        bool staysValid
     )
     {
         var before = Load(Users, "old");
         var login = WebLogin.From(before, before.Web!.Users.Single(user => user.Name == name));
 
         Assert.True(login.IsValidIn(before));
-        Assert.Equal(holds, login.IsValidIn(Load(users, secret)));
+        Assert.Equal(staysValid, login.IsValidIn(Load(users, secret)));
     }
 
     [Fact]

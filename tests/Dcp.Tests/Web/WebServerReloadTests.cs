@@ -5,7 +5,7 @@ using Dcp.Tests.Config;
 
 namespace Dcp.Tests.Web;
 
-/// <summary>The page follows the configuration.</summary>
+/// <summary>The web server applies configuration reloads.</summary>
 public sealed class WebServerReloadTests
 {
     [Fact]
@@ -26,8 +26,8 @@ public sealed class WebServerReloadTests
         await using var web = await WebHarness.StartAsync();
         var host = web.Harness.Pooler.Host;
 
-        var without = host.Registry.Config.Web! with { Users = [] };
-        host.Registry.Apply(host.Registry.Config with { Web = without }, host.Pools);
+        var configWithoutUsers = host.Registry.Config.Web! with { Users = [] };
+        host.Registry.Apply(host.Registry.Config with { Web = configWithoutUsers }, host.Pools);
 
         Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, "/api/status")).Status);
     }
@@ -36,7 +36,7 @@ public sealed class WebServerReloadTests
     public async Task A_reload_opens_moves_and_closes_the_page()
     {
         using TempFolder folder = new();
-        var file = folder.Write("dcp.ini", PoolerHarness.Settings);
+        var file = folder.Write("dcp.ini", PoolerHarness.BaseConfig);
         await using var harness = await PoolerHarness.StartAsync(file: file);
         await harness.Pooler.StartWebAsync();
         int[] ports = [Ports.Reserve(), Ports.Reserve()];
@@ -44,7 +44,7 @@ public sealed class WebServerReloadTests
         {
             folder.Write(
                 "dcp.ini",
-                port == 0 ? PoolerHarness.Settings : $"{PoolerHarness.Settings}\n[web]\nlisten = 127.0.0.1:{port}\n"
+                port == 0 ? PoolerHarness.BaseConfig : $"{PoolerHarness.BaseConfig}\n[web]\nlisten = 127.0.0.1:{port}\n"
             );
             Assert.Null(harness.Pooler.Reload());
             await harness.Pooler.Web.ConfigureAsync();
@@ -54,7 +54,7 @@ public sealed class WebServerReloadTests
     }
 
     [Fact]
-    public async Task A_body_that_is_not_as_announced_gets_a_response()
+    public async Task A_malformed_chunked_body_gets_a_400()
     {
         await using var web = await WebHarness.StartAsync();
         using TcpClient client = new("127.0.0.1", web.Client.BaseAddress!.Port);
@@ -88,7 +88,7 @@ public sealed class WebServerReloadTests
     [Theory]
     [InlineData("192.0.2.77")]
     [InlineData("no.such.host.invalid")]
-    public async Task An_address_that_is_not_there_is_reported_as_any_other_problem_of_the_page(string host)
+    public async Task An_unavailable_listen_address_is_reported_as_a_problem(string host)
     {
         await using var harness = await PoolerHarness.StartAsync(
             $"[web]\nlisten = {host}:1\ninsecure = no-auth, no-tls"

@@ -10,7 +10,7 @@ public sealed class ArrivalScheduleTests
     public void Cycles_are_due_as_often_as_the_rate_says_at_random_intervals()
     {
         ArrivalSchedule schedule = new(rate: 1000, Start, new Random(1));
-        DateTimeOffset[] due = [.. Enumerable.Range(0, 20_000).Select(_ => schedule.Next())];
+        DateTimeOffset[] due = [.. Enumerable.Range(0, 20_000).Select(_ => schedule.ClaimNext())];
         double[] intervals = [.. due.Zip(due.Skip(1), (a, b) => (b - a).TotalMilliseconds)];
 
         Assert.All(intervals, i => Assert.True(i >= 0));
@@ -24,13 +24,13 @@ public sealed class ArrivalScheduleTests
     public void Cycles_that_no_client_took_are_counted()
     {
         ArrivalSchedule schedule = new(rate: 100, Start, new Random(1));
-        DateTimeOffset due;
+        DateTimeOffset dueAt;
         do
         {
-            due = schedule.Next();
-        } while (due < Start.AddSeconds(4));
+            dueAt = schedule.ClaimNext();
+        } while (dueAt < Start.AddSeconds(4));
 
-        Assert.Equal(0, schedule.CountUnclaimed(due));
+        Assert.Equal(0, schedule.CountUnclaimed(dueAt));
         Assert.InRange(schedule.CountUnclaimed(Start.AddSeconds(10)), 550, 650);
     }
 }

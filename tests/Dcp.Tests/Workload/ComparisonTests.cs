@@ -26,7 +26,7 @@ public sealed class ComparisonTests
     };
 
     [Fact]
-    public void Targets_are_split_at_commas_that_a_target_follows()
+    public void A_comma_separates_targets_only_before_NAME_and_URI()
     {
         var targets = ComparisonTarget.Split(
             "targets",
@@ -84,7 +84,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void All_targets_of_a_round_do_the_same_work_and_those_of_the_next_another()
+    public void All_targets_share_a_seed_that_changes_with_each_round()
     {
         int?[] seeds =
         [
@@ -116,14 +116,14 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void Only_whole_runs_count_and_the_others_are_reported()
+    public void Only_completed_runs_count_and_the_others_are_reported()
     {
-        var result = Create(
-            Run("direct", 1, 100),
-            Run("dcp", 1, 40),
-            Run("dcp", 2, 20),
-            Run("direct", 2, 1, "interrupted"),
-            Run("direct", 3, 300),
+        var result = Summarize(
+            CreateRun("direct", 1, 100),
+            CreateRun("dcp", 1, 40),
+            CreateRun("dcp", 2, 20),
+            CreateRun("direct", 2, 1, "interrupted"),
+            CreateRun("direct", 3, 300),
             new("dcp", 3, null, "gone")
         );
 
@@ -141,18 +141,18 @@ public sealed class ComparisonTests
     public void The_tables_have_every_target_with_its_improvement()
     {
         var text = ComparisonText.Format(
-            Create(
-                Run("direct", 1, 100),
-                Run("direct", 2, 104),
-                Run("direct", 3, 102),
-                Run("dcp", 1, 40),
-                Run("dcp", 2, 42),
-                Run("dcp", 3, 41)
+            Summarize(
+                CreateRun("direct", 1, 100),
+                CreateRun("direct", 2, 104),
+                CreateRun("direct", 3, 102),
+                CreateRun("dcp", 1, 40),
+                CreateRun("dcp", 2, 42),
+                CreateRun("dcp", 3, 41)
             ),
             120
         );
 
-        const string Mean = """
+        const string ExpectedMeanTable = """
             >>> mean (ms): median (lowest–highest) of 3 rounds
             ┌─────────────┬───────────────┬──────────────────┬────────────────┐
             │ Operation   │        direct │              dcp │     Difference │
@@ -160,7 +160,7 @@ public sealed class ComparisonTests
             │ __cycle__   │ 102 (100–104) │ 41.0 (40.0–42.0) │ 60 % less time │
             └─────────────┴───────────────┴──────────────────┴────────────────┘
             """;
-        Assert.Contains(Mean, text, StringComparison.Ordinal);
+        Assert.Contains(ExpectedMeanTable, text, StringComparison.Ordinal);
         Assert.Equal(4, text.Split("(ms): median").Length - 1);
         Assert.Matches("│ dcp +│ +10.0 │ not significant │", text);
         Assert.All(text.Split('\n'), line => Assert.True(line.Length <= 120, line));
@@ -169,7 +169,10 @@ public sealed class ComparisonTests
     [Fact]
     public void A_target_without_stats_is_shown_without_them()
     {
-        var text = ComparisonText.Format(Create(new ComparedRun("direct", 1, null, "no"), Run("dcp", 1, 40)), 120);
+        var text = ComparisonText.Format(
+            Summarize(new ComparedRun("direct", 1, null, "no"), CreateRun("dcp", 1, 40)),
+            120
+        );
 
         Assert.Contains("│ __cycle__   │        - │  40.0 │              │", text, StringComparison.Ordinal);
         Assert.StartsWith("partial: 1 of 2 runs excluded: direct, round 1: no", text, StringComparison.Ordinal);
@@ -189,7 +192,12 @@ public sealed class ComparisonTests
                         new("third", "postgresql://h"),
                     ],
                 },
-                [Run("direct", 1, 100), Run("dcp", 1, 40), Run("a-rather-long-name", 1, 30), Run("third", 1, 30)],
+                [
+                    CreateRun("direct", 1, 100),
+                    CreateRun("dcp", 1, 40),
+                    CreateRun("a-rather-long-name", 1, 30),
+                    CreateRun("third", 1, 30),
+                ],
                 isInterrupted: false,
                 Start,
                 Start
@@ -202,16 +210,16 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void The_first_target_again_is_no_round_of_it()
+    public void A_control_run_is_not_counted_for_the_first_target()
     {
-        var result = Create(
-            Run("direct", 1, 100),
-            Run("direct", 1, 300) with
+        var result = Summarize(
+            CreateRun("direct", 1, 100),
+            CreateRun("direct", 1, 300) with
             {
                 IsControl = true,
-                Result = Run("direct", 1, 300).Result! with { IsControl = true },
+                Result = CreateRun("direct", 1, 300).Result! with { IsControl = true },
             },
-            Run("dcp", 1, 40)
+            CreateRun("dcp", 1, 40)
         );
 
         Assert.Equal(100, result.Targets[0].Operations[0].MeanMs.Median);
@@ -221,7 +229,7 @@ public sealed class ComparisonTests
     [Fact]
     public void The_csv_has_a_line_for_each_metric()
     {
-        var lines = ComparisonCsv.Format(Create(Run("direct", 1, 100), Run("dcp", 1, 40))).Split('\n');
+        var lines = ComparisonCsv.Format(Summarize(CreateRun("direct", 1, 100), CreateRun("dcp", 1, 40))).Split('\n');
 
         Assert.Equal("target,rounds,operation,figure,median,low,high,improvement_percent", lines[0]);
         Assert.Contains("direct,1,__cycle__,mean_ms,100.000,100.000,100.000,", lines);
@@ -247,7 +255,7 @@ public sealed class ComparisonTests
     )
     {
         var c = change(new RunsAndTargets());
-        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+        var exception = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadComparison(TimeProvider.System).RunAsync(
                 Options with
                 {
@@ -261,13 +269,13 @@ public sealed class ComparisonTests
             )
         );
 
-        Assert.StartsWith(expectedError, rejected.Message, StringComparison.Ordinal);
+        Assert.StartsWith(expectedError, exception.Message, StringComparison.Ordinal);
     }
 
-    private static ComparisonResult Create(params ComparedRun[] runs) =>
+    private static ComparisonResult Summarize(params ComparedRun[] runs) =>
         ComparisonSummarizer.Summarize(Options, runs, isInterrupted: false, Start, Start);
 
-    private static ComparedRun Run(string target, int round, double ms, string? failure = null) =>
+    private static ComparedRun CreateRun(string target, int round, double ms, string? failure = null) =>
         new(
             target,
             round,

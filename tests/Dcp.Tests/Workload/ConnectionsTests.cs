@@ -27,13 +27,21 @@ public sealed class ConnectionsTests
     {
         Assert.Contains(
             "AS OF SYSTEM TIME follower_read_timestamp()",
-            Select(Dialect.CockroachDb, autocommit: true),
+            GetSelectFlightsSql(Dialect.CockroachDb, autocommit: true),
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain("AS OF", Select(Dialect.CockroachDb, autocommit: false), StringComparison.Ordinal);
-        Assert.DoesNotContain("AS OF", Select(Dialect.PostgreSql, autocommit: true), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "AS OF",
+            GetSelectFlightsSql(Dialect.CockroachDb, autocommit: false),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain(
+            "AS OF",
+            GetSelectFlightsSql(Dialect.PostgreSql, autocommit: true),
+            StringComparison.Ordinal
+        );
     }
 
-    private static string Select(Dialect dialect, bool autocommit) =>
+    private static string GetSelectFlightsSql(Dialect dialect, bool autocommit) =>
         new FlightsStatements(dialect, autocommit).SelectFlights.Sql;
 }

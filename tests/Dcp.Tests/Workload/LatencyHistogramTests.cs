@@ -47,7 +47,7 @@ public sealed class LatencyHistogramTests
             );
 
     [Fact]
-    public void The_package_reads_what_is_encoded() =>
+    public void The_HdrHistogram_package_can_decode_the_encoding() =>
         Latencies
             .Seeded()
             .Sample(
@@ -68,7 +68,7 @@ public sealed class LatencyHistogramTests
             );
 
     [Fact]
-    public void Every_cut_of_an_encoding_is_rejected()
+    public void Every_truncated_encoding_is_rejected()
     {
         var bytes = Convert.FromBase64String(CreateHistogram([1, 20, 300, 4000]).ToBase64());
 

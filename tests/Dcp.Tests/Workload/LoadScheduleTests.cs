@@ -48,7 +48,7 @@ public sealed class LoadScheduleTests : IDisposable
     }
 
     [Fact]
-    public void Clients_come_and_go_evenly_and_those_that_stay_are_there_all_the_time()
+    public void Clients_ramp_evenly_and_stay_active_across_phases()
     {
         LoadPhase[] phases =
         [
@@ -59,18 +59,18 @@ public sealed class LoadScheduleTests : IDisposable
             Phase(1, ramp: 0),
         ];
 
-        Assert.Equal([(0, 10), (10, 20), (20, 30), (40, 50)], GetTimes(0));
-        Assert.Equal([(2, 10), (10, 20), (20, 30)], GetTimes(1));
-        Assert.Equal([(4, 10), (10, 20), (20, 24)], GetTimes(2));
-        Assert.Equal([(6, 10), (10, 20), (20, 22)], GetTimes(3));
-        Assert.Empty(GetTimes(4));
+        Assert.Equal([(0, 10), (10, 20), (20, 30), (40, 50)], GetActiveSeconds(0));
+        Assert.Equal([(2, 10), (10, 20), (20, 30)], GetActiveSeconds(1));
+        Assert.Equal([(4, 10), (10, 20), (20, 24)], GetActiveSeconds(2));
+        Assert.Equal([(6, 10), (10, 20), (20, 22)], GetActiveSeconds(3));
+        Assert.Empty(GetActiveSeconds(4));
 
         static LoadPhase Phase(int connections, int ramp) =>
             new(connections, null, TimeSpan.FromSeconds(ramp), TimeSpan.FromSeconds(10));
 
-        IEnumerable<(int From, int To)> GetTimes(int number) =>
+        IEnumerable<(int From, int To)> GetActiveSeconds(int clientIndex) =>
             LoadSchedule
-                .GetActiveIntervals(phases, number)
+                .GetActiveIntervals(phases, clientIndex)
                 .Select(time => ((int)time.From.TotalSeconds, (int)time.To.TotalSeconds));
     }
 }

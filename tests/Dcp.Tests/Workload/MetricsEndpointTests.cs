@@ -40,8 +40,7 @@ public sealed class MetricsEndpointTests
     }
 
     /// <summary>
-    /// Prometheus asks whether or not a run is on. Of a hundred starts some are met between the first moment of
-    /// listening and the first accept.
+    /// Prometheus scrapes at any time. In a hundred starts, some requests arrive between listen and the first accept.
     /// </summary>
     [Fact]
     public async Task Requests_at_the_moment_of_the_start_are_answered()
@@ -49,12 +48,12 @@ public sealed class MetricsEndpointTests
         for (var start = 0; start < 100; start++)
         {
             var port = Ports.Reserve();
-            Task<string>[] early =
+            Task<string>[] earlyRequests =
             [
-                .. Enumerable.Range(0, 2).Select(_ => Task.Run(() => AskUntilItListensAsync(port))),
+                .. Enumerable.Range(0, 2).Select(_ => Task.Run(() => QueryUntilListeningAsync(port))),
             ];
             await using var endpoint = MetricsEndpoint.Listen(port.ToString(CultureInfo.InvariantCulture));
-            foreach (var pendingRequest in early)
+            foreach (var pendingRequest in earlyRequests)
                 Assert.StartsWith("HTTP/1.1 200 OK\r\n", await pendingRequest, StringComparison.Ordinal);
         }
     }
@@ -87,10 +86,10 @@ public sealed class MetricsEndpointTests
     [Fact]
     public void A_port_that_is_taken_is_rejected()
     {
-        using TcpListener taken = new(IPAddress.Loopback, 0);
-        taken.Start();
+        using TcpListener blockingListener = new(IPAddress.Loopback, 0);
+        blockingListener.Start();
 
-        var address = ((IPEndPoint)taken.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
+        var address = ((IPEndPoint)blockingListener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
         Assert.Contains(
             "cannot listen on",
             Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(address)).Message,
@@ -98,7 +97,7 @@ public sealed class MetricsEndpointTests
         );
     }
 
-    private static async Task<string> AskUntilItListensAsync(int port)
+    private static async Task<string> QueryUntilListeningAsync(int port)
     {
         while (true)
         {
@@ -108,7 +107,7 @@ public sealed class MetricsEndpointTests
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
             {
-                // Not yet.
+                // Not listening yet: try again.
             }
         }
     }

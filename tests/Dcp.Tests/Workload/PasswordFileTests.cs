@@ -52,11 +52,11 @@ public sealed class PasswordFileTests : IDisposable
     [Theory]
     [InlineData("/tmp")]
     [InlineData("/var/run/postgresql")]
-    public void A_socket_where_clients_look_anyway_is_localhost(string host) =>
+    public void A_default_socket_directory_matches_localhost(string host) =>
         Assert.Equal("secret", PasswordFile.Find(["localhost:*:*:*:secret"], host, 6432, "d", "u"));
 
     [Fact]
-    public void Another_socket_is_its_directory() =>
+    public void Any_other_socket_matches_by_its_directory() =>
         Assert.Equal(
             "secret",
             PasswordFile.Find(["localhost:*:*:*:no", "/run/dcp:*:*:*:secret"], "/run/dcp", 6432, "d", "u")
@@ -87,7 +87,7 @@ public sealed class PasswordFileTests : IDisposable
     }
 
     [Fact]
-    public void No_file_is_not_a_problem_and_a_directory_is_one()
+    public void A_missing_file_is_ignored_and_a_directory_causes_a_warning()
     {
         Assert.Null(Find(Path.Combine(_directory, "none")));
         Assert.Empty(_warnings);

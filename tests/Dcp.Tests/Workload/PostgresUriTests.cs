@@ -46,7 +46,7 @@ public sealed class PostgresUriTests
     }
 
     [Fact]
-    public void Connections_are_real_ones_and_queries_take_their_time()
+    public void Npgsql_s_pooling_and_command_timeout_are_disabled()
     {
         var settings = PostgresUri.Parse("postgresql://u@h/d").Settings;
 
@@ -82,17 +82,17 @@ public sealed class PostgresUriTests
         "Require Prefer 1024",
         ""
     )]
-    public void Strings_that_providers_give_are_taken_as_they_are(string uri, string settings, string ignored)
+    public void Cloud_providers_connection_strings_are_accepted_unchanged(string uri, string settings, string ignored)
     {
         var parsed = PostgresUri.Parse(uri);
 
-        var read = parsed.Settings;
-        Assert.Equal(settings, $"{read.SslMode} {read.ChannelBinding} {read.Timeout}");
-        Assert.Equal(ignored, string.Join(' ', parsed.Ignored));
-        Assert.Null(read.RootCertificate);
+        var parsedSettings = parsed.Settings;
+        Assert.Equal(settings, $"{parsedSettings.SslMode} {parsedSettings.ChannelBinding} {parsedSettings.Timeout}");
+        Assert.Equal(ignored, string.Join(' ', parsed.IgnoredParameters));
+        Assert.Null(parsedSettings.RootCertificate);
         Assert.Equal(
             uri.Contains("direct", StringComparison.Ordinal) ? SslNegotiation.Direct : SslNegotiation.Postgres,
-            read.SslNegotiation
+            parsedSettings.SslNegotiation
         );
     }
 
@@ -112,12 +112,12 @@ public sealed class PostgresUriTests
     [InlineData("postgresql://u@h1:1,h2,[::1]:3/d?load_balance_hosts=random", "h1:1,h2:5432,::1:3", true)]
     [InlineData("postgresql:///d?host=10.0.0.1,10.0.0.2&port=26257", "10.0.0.1:26257,10.0.0.2:26257", false)]
     [InlineData("postgresql://h1,h2/d?port=1,2", "h1:1,h2:2", false)]
-    public void Several_hosts_are_tried_or_share_the_connections(string uri, string hosts, bool shared)
+    public void Several_hosts_are_tried_or_share_the_connections(string uri, string hosts, bool isLoadBalanced)
     {
         var parsed = PostgresUri.Parse(uri);
 
         Assert.Equal(hosts, string.Join(',', parsed.Hosts.Select(host => $"{host.Host}:{host.Port}")));
-        Assert.Equal(shared, parsed.IsLoadBalanced);
+        Assert.Equal(isLoadBalanced, parsed.IsLoadBalanced);
         Assert.Equal(parsed.Hosts[0], (parsed.Settings.Host!, parsed.Settings.Port));
     }
 
@@ -156,9 +156,9 @@ public sealed class PostgresUriTests
     [InlineData("postgresql://u:secret@[::1/d", "missing ']'")]
     public void Errors_do_not_show_the_password(string uri, string expectedError)
     {
-        var rejected = Assert.Throws<BadInputException>(() => PostgresUri.Parse(uri));
+        var exception = Assert.Throws<BadInputException>(() => PostgresUri.Parse(uri));
 
-        Assert.Contains(expectedError, rejected.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedError, exception.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", exception.Message, StringComparison.Ordinal);
     }
 }

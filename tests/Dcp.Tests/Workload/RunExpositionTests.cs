@@ -39,14 +39,14 @@ public sealed class RunExpositionTests
     [Fact]
     public void Every_metric_has_its_type_before_its_first_value()
     {
-        HashSet<string> typed = [];
+        HashSet<string> declaredMetrics = [];
         foreach (var line in _lines.Where(l => l.Length > 0))
         {
             var words = line.Split(' ');
             if (words[1] == "TYPE")
-                typed.Add(words[2]);
+                declaredMetrics.Add(words[2]);
             else if (words[0] != "#")
-                Assert.Contains(typed, t => line.StartsWith(t, StringComparison.Ordinal));
+                Assert.Contains(declaredMetrics, t => line.StartsWith(t, StringComparison.Ordinal));
         }
     }
 

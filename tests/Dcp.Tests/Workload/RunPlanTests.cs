@@ -17,8 +17,8 @@ public sealed class RunPlanTests
         int concurrency,
         int workers,
         long? iterations,
-        int connections,
-        int processes
+        int expectedConnections,
+        int expectedWorkers
     )
     {
         var plan = RunPlan.Create(
@@ -30,7 +30,7 @@ public sealed class RunPlanTests
             }
         );
 
-        Assert.Equal((connections, processes), (plan.Connections, plan.Workers));
+        Assert.Equal((expectedConnections, expectedWorkers), (plan.Connections, plan.Workers));
     }
 
     [Theory]
@@ -42,13 +42,13 @@ public sealed class RunPlanTests
         var plan = RunPlan.Create(
             Options with
             {
-                Prepare = prepare,
+                PreparesStatements = prepare,
                 Arguments = new Dictionary<string, string> { ["txn_pooling"] = pooling },
             }
         );
 
-        Assert.Equal(expected, plan.Prepare);
-        Assert.Equal(expected ? "true" : "false", plan.Describe()["prepare"]);
+        Assert.Equal(expected, plan.PreparesStatements);
+        Assert.Equal(expected ? "true" : "false", plan.DescribeOptions()["prepare"]);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class RunPlanTests
     public void Invalid_options_are_rejected(string expectedError, Func<RunOptionsChange, RunOptionsChange> change)
     {
         var c = change(new RunOptionsChange());
-        var rejected = Assert.Throws<BadInputException>(() =>
+        var exception = Assert.Throws<BadInputException>(() =>
             RunPlan.Create(
                 Options with
                 {
@@ -116,7 +116,7 @@ public sealed class RunPlanTests
             )
         );
 
-        Assert.StartsWith(expectedError, rejected.Message, StringComparison.Ordinal);
+        Assert.StartsWith(expectedError, exception.Message, StringComparison.Ordinal);
     }
 
     public sealed record RunOptionsChange(

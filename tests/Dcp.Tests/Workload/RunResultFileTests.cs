@@ -12,7 +12,7 @@ public sealed class RunResultFileTests : IDisposable
     [Fact]
     public void A_written_result_can_be_read_back()
     {
-        var written = Sample();
+        var written = CreateResult();
         var path = RunResultFile.GetPath(_directory, written.RunName);
         RunResultFile.Write(path, written);
         var read = RunResultFile.Read(path);
@@ -26,8 +26,8 @@ public sealed class RunResultFileTests : IDisposable
     public void A_second_write_replaces_the_first()
     {
         var path = Path.Combine(_directory, "x.run.json");
-        RunResultFile.Write(path, Sample());
-        RunResultFile.Write(path, Sample() with { Partial = "interrupted" });
+        RunResultFile.Write(path, CreateResult());
+        RunResultFile.Write(path, CreateResult() with { Partial = "interrupted" });
 
         Assert.Equal("interrupted", RunResultFile.Read(path).Partial);
     }
@@ -35,7 +35,7 @@ public sealed class RunResultFileTests : IDisposable
     [Fact]
     public void A_directory_that_is_missing_is_an_io_error() =>
         Assert.ThrowsAny<IOException>(() =>
-            RunResultFile.Write(Path.Combine(_directory, "no", "x.run.json"), Sample())
+            RunResultFile.Write(Path.Combine(_directory, "no", "x.run.json"), CreateResult())
         );
 
     [Theory]
@@ -47,21 +47,21 @@ public sealed class RunResultFileTests : IDisposable
     [InlineData("{\"schema\":2}", "unsupported result file version 2 (expected 1)")]
     [InlineData("{\"schema\":\"1\"}", "unsupported result file version \"1\"")]
     [InlineData("{\"schema\":1}", "runName")]
-    public void A_file_that_is_something_else_is_rejected_by_name(string text, string reason)
+    public void An_invalid_file_is_rejected_with_its_path(string text, string reason)
     {
         var path = Path.Combine(_directory, "bad.run.json");
         File.WriteAllText(path, text);
-        var rejected = Assert.Throws<InvalidDataException>(() => RunResultFile.Read(path));
+        var exception = Assert.Throws<InvalidDataException>(() => RunResultFile.Read(path));
 
-        Assert.StartsWith(path, rejected.Message, StringComparison.Ordinal);
-        Assert.Contains(reason, rejected.Message, StringComparison.Ordinal);
+        Assert.StartsWith(path, exception.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Lists_that_an_older_version_did_not_write_are_empty()
     {
         var path = Path.Combine(_directory, "old.run.json");
-        var file = JsonNode.Parse(RunResultFile.Format(Sample()))!.AsObject();
+        var file = JsonNode.Parse(RunResultFile.Format(CreateResult()))!.AsObject();
         foreach (var name in new[] { "levels", "samples", "statements", "opening" })
             file.Remove(name);
         File.WriteAllText(path, file.ToJsonString());
@@ -78,7 +78,7 @@ public sealed class RunResultFileTests : IDisposable
     public void Results_of_the_first_release_can_be_read()
     {
         var path = Path.Combine(_directory, "old.run.json");
-        var written = Sample();
+        var written = CreateResult();
         var file = JsonNode.Parse(RunResultFile.Format(written))!.AsObject();
         file.Remove("isControl");
         File.WriteAllText(path, file.ToJsonString());
@@ -91,7 +91,7 @@ public sealed class RunResultFileTests : IDisposable
     public void A_truncated_file_is_rejected()
     {
         var path = Path.Combine(_directory, "cut.run.json");
-        RunResultFile.Write(path, Sample());
+        RunResultFile.Write(path, CreateResult());
         var text = File.ReadAllText(path);
         File.WriteAllText(path, text[..(text.Length / 2)]);
 
@@ -106,7 +106,7 @@ public sealed class RunResultFileTests : IDisposable
     public void A_name_that_is_no_file_name_is_rejected(string name) =>
         Assert.Throws<ArgumentException>(() => RunResultFile.GetPath(_directory, name));
 
-    private static RunResult Sample()
+    private static RunResult CreateResult()
     {
         OperationResult operation = new("__cycle__", 4, 10, 1.5, 1, 2, 3, 4, 5.25, "AAAA");
         return new RunResult

@@ -5,7 +5,7 @@ using Dcp.Workload.Results;
 namespace Dcp.Tests.Workload;
 
 /// <summary>
-/// The summary of a run that dbworkload made, character for character but for the password and the workload's name.
+/// The summary matches dbworkload's exactly, except for the password and the workload's name.
 /// </summary>
 public sealed class RunSummaryTests
 {
@@ -14,22 +14,22 @@ public sealed class RunSummaryTests
     [Fact]
     public void The_summary_has_dbworkloads_form()
     {
-        // Wider than a line of code may be.
+        // The expected text is in a file because it is too wide for source code.
         var expected = Repository.Read("tests/Dcp.Tests/Workload/summary.txt");
 
-        Assert.Equal(expected, RunSummary.Format(Run()));
+        Assert.Equal(expected, RunSummary.Format(CreateRun()));
     }
 
     [Fact]
-    public void A_run_of_no_time_is_no_division_by_zero() =>
+    public void A_run_of_zero_duration_causes_no_division_by_zero() =>
         Assert.Contains(
             "test_duration  0\n",
-            RunSummary.Format(Run() with { EndTime = Start }),
+            RunSummary.Format(CreateRun() with { EndTime = Start }),
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void The_further_measures_report_what_the_summary_leaves_out()
+    public void The_extra_metrics_report_what_the_summary_leaves_out()
     {
         const string Expected = """
             Measure                        Value
@@ -58,7 +58,7 @@ public sealed class RunSummaryTests
 
 
             """;
-        var run = Run() with
+        var run = CreateRun() with
         {
             PoolWait = new PoolWait(2500, 1000, 812),
             Retries = 17,
@@ -82,7 +82,7 @@ public sealed class RunSummaryTests
     [InlineData(200)]
     public void On_a_terminal_no_line_is_wider_than_it_and_parameters_are_words(int width)
     {
-        var run = Run() with { Errors = [new("status", "57014", 2, new string('x', 30) + " and more of it")] };
+        var run = CreateRun() with { Errors = [new("status", "57014", 2, new string('x', 30) + " and more of it")] };
         var text = RunText.Format(run, width);
 
         Assert.All(text.Split('\n'), line => Assert.True(line.Length <= width, line));
@@ -93,7 +93,10 @@ public sealed class RunSummaryTests
     [Fact]
     public void A_run_that_failed_says_so_first()
     {
-        var run = Run() with { Errors = [new("pay", "57014", 2, "no"), new("status", "57014", 8192, "canceled")] };
+        var run = CreateRun() with
+        {
+            Errors = [new("pay", "57014", 2, "no"), new("status", "57014", 8192, "canceled")],
+        };
 
         Assert.StartsWith(
             "FAILED: 50 % of status operations failed (8,192: canceled, SQLSTATE 57014). "
@@ -103,7 +106,7 @@ public sealed class RunSummaryTests
         );
     }
 
-    private static RunResult Run() =>
+    private static RunResult CreateRun() =>
         new()
         {
             RunName = "Transactions.20251124_131951",

@@ -48,7 +48,7 @@ public sealed class TransactionRunnerTests
     }
 
     [Fact]
-    public async Task Waits_double_up_to_a_limit_and_are_between_half_and_all_of_that()
+    public async Task The_backoff_doubles_up_to_a_limit_with_jitter()
     {
         await RunAsync("40001", failures: 3);
 
@@ -61,7 +61,7 @@ public sealed class TransactionRunnerTests
     }
 
     [Fact]
-    public async Task After_the_last_repetition_the_error_counts()
+    public async Task After_the_last_retry_the_error_is_counted()
     {
         var outcome = await RunAsync("40001", failures: 100);
         var report = _statistics.Drain(0);
@@ -77,9 +77,9 @@ public sealed class TransactionRunnerTests
     [InlineData(0, 1)]
     [InlineData(2, 3)]
     [InlineData(9, 4)]
-    public async Task A_transaction_can_be_repeated_less_often_than_the_runner_would(int retries, int attempts)
+    public async Task A_transaction_can_lower_the_runner_s_retry_limit(int retries, int attempts)
     {
-        await RunAsync(attempt => attempt <= 100 ? throw Error("40001") : Task.CompletedTask, retries: retries);
+        await RunAsync(attempt => attempt <= 100 ? throw CreateError("40001") : Task.CompletedTask, retries: retries);
 
         Assert.Equal(attempts, _attempts);
     }
@@ -123,10 +123,10 @@ public sealed class TransactionRunnerTests
     [InlineData("26000", "--no-prepare")]
     public async Task An_error_that_all_clients_will_meet_ends_the_run(string sqlState, string hint)
     {
-        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() => RunAsync(sqlState, failures: 1));
+        var exception = await Assert.ThrowsAsync<ExternalFailureException>(() => RunAsync(sqlState, failures: 1));
 
-        Assert.StartsWith("pay: no ", failed.Message, StringComparison.Ordinal);
-        Assert.Contains(hint, failed.Message, StringComparison.Ordinal);
+        Assert.StartsWith("pay: no ", exception.Message, StringComparison.Ordinal);
+        Assert.Contains(hint, exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class TransactionRunnerTests
     }
 
     [Fact]
-    public async Task A_transaction_of_a_cycle_that_began_late_holds_what_its_user_waited_for()
+    public async Task A_transaction_s_latency_includes_its_cycle_s_schedule_lag()
     {
         await RunAsync(_ => Task.CompletedTask, lag: TimeSpan.FromSeconds(3));
 
@@ -155,7 +155,7 @@ public sealed class TransactionRunnerTests
         await stop.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            RunAsync(_ => throw Error("40001"), stop: stop.Token)
+            RunAsync(_ => throw CreateError("40001"), stop: stop.Token)
         );
     }
 
@@ -164,9 +164,9 @@ public sealed class TransactionRunnerTests
     {
         Assert.Equal(
             TransactionOutcome.Succeeded,
-            await RunAsync(a => a == 1 ? throw Error("40001") : Task.CompletedTask, isMeasured: false)
+            await RunAsync(a => a == 1 ? throw CreateError("40001") : Task.CompletedTask, isMeasured: false)
         );
-        await RunAsync(_ => throw Error("23505"), isMeasured: false);
+        await RunAsync(_ => throw CreateError("23505"), isMeasured: false);
         var report = _statistics.Drain(0);
 
         Assert.Empty(report.Latencies);
@@ -175,7 +175,7 @@ public sealed class TransactionRunnerTests
     }
 
     private Task<TransactionOutcome> RunAsync(string sqlState, int failures) =>
-        RunAsync(attempt => attempt <= failures ? throw Error(sqlState) : Task.CompletedTask);
+        RunAsync(attempt => attempt <= failures ? throw CreateError(sqlState) : Task.CompletedTask);
 
     private async Task<TransactionOutcome> RunAsync(
         Func<int, Task>? attempt,
@@ -188,7 +188,11 @@ public sealed class TransactionRunnerTests
         TransactionRunner runner = new(Policy, _statistics, autocommit: true, "flights", new Random(1), _time);
         await using WorkloadConnection connection = new(new NpgsqlConnection(), prepare: false);
         return await runner.RunAsync(
-            new WorkloadTransaction("pay", attempt is null ? null : (_, _) => attempt(++_attempts), Retries: retries),
+            new WorkloadTransaction(
+                "pay",
+                attempt is null ? null : (_, _) => attempt(++_attempts),
+                MaxRetries: retries
+            ),
             connection,
             isMeasured,
             lag,
@@ -196,5 +200,5 @@ public sealed class TransactionRunnerTests
         );
     }
 
-    private static PostgresException Error(string sqlState) => new("no", "ERROR", "ERROR", sqlState);
+    private static PostgresException CreateError(string sqlState) => new("no", "ERROR", "ERROR", sqlState);
 }

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Workload;
 
 public sealed class WorkloadArgumentsTests
 {
-    private static readonly WorkloadArgument[] Known =
+    private static readonly WorkloadArgument[] KnownArguments =
     [
         WorkloadArgument.Number("delay", 100, 0, 1000, "pause"),
         WorkloadArgument.Flag("txn_pooling", "pooled"),
@@ -14,7 +14,7 @@ public sealed class WorkloadArgumentsTests
     [Fact]
     public void Missing_arguments_have_their_defaults()
     {
-        var arguments = WorkloadArguments.Validate(Known, new Dictionary<string, string>());
+        var arguments = WorkloadArguments.Validate(KnownArguments, new Dictionary<string, string>());
 
         Assert.Equal(100, arguments.GetInt("delay"));
         Assert.False(arguments.IsSet("txn_pooling"));
@@ -25,7 +25,7 @@ public sealed class WorkloadArgumentsTests
     public void Given_arguments_are_used_and_shown_in_the_workloads_order()
     {
         var arguments = WorkloadArguments.Validate(
-            Known,
+            KnownArguments,
             WorkloadArguments.ReadJson("""{"txn_pooling": true, "delay": "0"}""")
         );
 
@@ -49,11 +49,11 @@ public sealed class WorkloadArgumentsTests
     [InlineData("[]", "arguments must be a JSON object, such as {\"delay\": 100}")]
     public void Invalid_values_are_rejected_with_the_allowed_ones(string json, string expectedError)
     {
-        var rejected = Assert.Throws<BadInputException>(() =>
-            WorkloadArguments.Validate(Known, WorkloadArguments.ReadJson(json))
+        var exception = Assert.Throws<BadInputException>(() =>
+            WorkloadArguments.Validate(KnownArguments, WorkloadArguments.ReadJson(json))
         );
 
-        Assert.Equal(expectedError, rejected.Message);
+        Assert.Equal(expectedError, exception.Message);
     }
 
     [Fact]
@@ -64,11 +64,11 @@ public sealed class WorkloadArgumentsTests
             WorkloadArgument.Text("aid", null, "which account"),
             WorkloadArgument.Text("name", "none", "a name"),
         ];
-        var rejected = Assert.Throws<BadInputException>(() =>
+        var exception = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Validate(known, new Dictionary<string, string>())
         );
 
-        Assert.Equal("argument aid is required: which account", rejected.Message);
+        Assert.Equal("argument aid is required: which account", exception.Message);
         Assert.Equal(
             "none",
             WorkloadArguments.Validate(known, new Dictionary<string, string> { ["aid"] = "1e3" }).GetText("name")
@@ -81,17 +81,21 @@ public sealed class WorkloadArgumentsTests
     [InlineData("delay=1")]
     public void Text_that_is_not_JSON_is_rejected(string text)
     {
-        var rejected = Assert.Throws<BadInputException>(() => WorkloadArguments.ReadJson(text));
+        var exception = Assert.Throws<BadInputException>(() => WorkloadArguments.ReadJson(text));
 
-        Assert.StartsWith("arguments are not valid JSON: ", rejected.Message, StringComparison.Ordinal);
+        Assert.StartsWith("arguments are not valid JSON: ", exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void An_unknown_workload_is_rejected_with_the_list_of_known_ones()
     {
-        var rejected = Assert.Throws<BadInputException>(() => WorkloadRegistry.Find("fligths"));
+        var exception = Assert.Throws<BadInputException>(() => WorkloadRegistry.Find("fligths"));
 
-        Assert.StartsWith("unknown workload 'fligths'; available: flights", rejected.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "unknown workload 'fligths'; available: flights",
+            exception.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -6,8 +6,8 @@ internal sealed record BalancerOptions
     internal const string Haproxy = "haproxy";
     internal const string Dcp = "dcp";
 
-    /// <summary>HAProxy in front of two PgBouncerSettings.</summary>
-    internal const string Stack = "haproxy + 2 pgbouncer";
+    /// <summary>HAProxy in front of two PgBouncers.</summary>
+    internal const string HaproxyStack = "haproxy + 2 pgbouncer";
 
     public IReadOnlyList<int> Clients { get; init; } = [];
 
@@ -24,13 +24,13 @@ internal sealed record BalancerOptions
     /// <summary>HAProxy's thread count; 0 uses its default of one per core.</summary>
     public int HaproxyThreads { get; init; }
 
-    /// <summary>The parts to run, a subset of <see cref="All"/>.</summary>
+    /// <summary>The parts to run, a subset of <see cref="AllParts"/>.</summary>
     public IReadOnlyList<string> Parts { get; init; } = [];
 
     internal const string Passthrough = "passthrough";
     internal const string Connections = "connections";
     internal const string Outage = "outage";
-    internal const string Front = "front";
+    internal const string FullStack = "front";
 
-    internal static readonly string[] All = [Passthrough, Connections, Outage, Front];
+    internal static readonly string[] AllParts = [Passthrough, Connections, Outage, FullStack];
 }

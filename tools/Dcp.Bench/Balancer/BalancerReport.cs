@@ -33,7 +33,7 @@ internal sealed record OutageSample(
 
 /// <summary>Results and test conditions of the benchmark against HAProxy.</summary>
 /// <param name="Passthrough">pgbench through each load balancer, with no pooler behind it.</param>
-/// <param name="Front">pgbench through HAProxy and two PgBouncerSettings, and through a single dcp.</param>
+/// <param name="Front">pgbench through HAProxy and two PgBouncers, and through a single dcp.</param>
 internal sealed record BalancerReport(
     DateTimeOffset Started,
     BenchMachine Machine,

@@ -19,24 +19,24 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
     internal async Task<BalancerReport> RunAsync()
     {
         var balancers = await Balancers.FindAsync(options.HaproxyThreads, run.Cancellation);
-        (IReadOnlyList<BenchSeries> passthrough, IReadOnlyList<BenchSeries> front) = ([], []);
+        (IReadOnlyList<BenchSeries> passthrough, IReadOnlyList<BenchSeries> fullStack) = ([], []);
         var connections = IncludesPart(BalancerOptions.Connections) ? await MeasureConnectsAsync(balancers) : [];
         IReadOnlyList<OutageSample> outages = IncludesPart(BalancerOptions.Outage)
             ? [await MeasureOutageAsync(balancers.Haproxy), await MeasureOutageAsync(Balancers.Dcp)]
             : [];
-        if (IncludesPart(BalancerOptions.Passthrough) || IncludesPart(BalancerOptions.Front))
+        if (IncludesPart(BalancerOptions.Passthrough) || IncludesPart(BalancerOptions.FullStack))
         {
-            run.Report("starting PostgreSQL");
-            await using var peers = await BenchEnvironment.StartAsync(
+            run.ReportProgress("starting PostgreSQL");
+            await using var environment = await BenchEnvironment.StartAsync(
                 CreatePoolerOptions(options.Pool),
                 run.Cancellation
             );
-            Pgbench pgbench = new(peers.Postgres, CreatePoolerOptions(options.Pool), run.Cancellation);
+            Pgbench pgbench = new(environment.Postgres, CreatePoolerOptions(options.Pool), run.Cancellation);
             await pgbench.InitializeAsync();
             if (IncludesPart(BalancerOptions.Passthrough))
-                passthrough = await MeasurePassthroughAsync(balancers, peers, pgbench);
-            if (IncludesPart(BalancerOptions.Front))
-                front = await MeasureFrontAsync(balancers, peers, pgbench);
+                passthrough = await MeasurePassthroughAsync(balancers, environment, pgbench);
+            if (IncludesPart(BalancerOptions.FullStack))
+                fullStack = await MeasureFullStackAsync(balancers, environment, pgbench);
         }
 
         return new BalancerReport(
@@ -48,14 +48,14 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             BenchRatio.CompareAll(passthrough),
             connections,
             outages,
-            front,
-            BenchRatio.CompareAll(front)
+            fullStack,
+            BenchRatio.CompareAll(fullStack)
         );
     }
 
     private bool IncludesPart(string part) => options.Parts.Contains(part);
 
-    private BenchOptions CreatePoolerOptions(int pool) =>
+    private BenchOptions CreatePoolerOptions(int poolSize) =>
         new()
         {
             Clients = options.Clients,
@@ -63,60 +63,63 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             Targets = [BenchOptions.Direct],
             Rounds = options.Rounds,
             Seconds = options.Seconds,
-            Pool = pool,
+            Pool = poolSize,
             Scale = options.Scale,
         };
 
-    private async Task<BenchTarget> StartAsync(BenchProcesses programs, BenchProgram program)
+    private async Task<BenchTarget> StartAsync(BenchProcesses processes, BenchProgram program)
     {
-        run.Report($"starting {program.Name}");
-        var target = await programs.StartAsync(program, run.Cancellation);
+        run.ReportProgress($"starting {program.Name}");
+        var target = await processes.StartAsync(program, run.Cancellation);
         _targets.Add(target);
         return target;
     }
 
     private async Task<IReadOnlyList<BenchSeries>> MeasurePassthroughAsync(
         Balancers balancers,
-        BenchEnvironment peers,
+        BenchEnvironment environment,
         Pgbench pgbench
     )
     {
-        await using BenchProcesses programs = new();
+        await using BenchProcesses processes = new();
         return await CompareAsync(
             pgbench,
-            await StartAsync(programs, balancers.Haproxy(peers.Postgres.Port)),
-            await StartAsync(programs, Balancers.Dcp(peers.Postgres.Port))
+            await StartAsync(processes, balancers.Haproxy(environment.Postgres.Port)),
+            await StartAsync(processes, Balancers.Dcp(environment.Postgres.Port))
         );
     }
 
-    /// <summary>dcp gets as many server connections as the two PgBouncerSettings together.</summary>
-    private async Task<IReadOnlyList<BenchSeries>> MeasureFrontAsync(
+    /// <summary>dcp gets as many server connections as the two PgBouncers together.</summary>
+    private async Task<IReadOnlyList<BenchSeries>> MeasureFullStackAsync(
         Balancers balancers,
-        BenchEnvironment peers,
+        BenchEnvironment environment,
         Pgbench pgbench
     )
     {
-        await using BenchProcesses programs = new();
+        await using BenchProcesses processes = new();
         BenchTarget[] poolers =
         [
             await StartPoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
             await StartPoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
         ];
-        var balancer = await programs.StartAsync(balancers.Haproxy(poolers[0].Port, poolers[1].Port), run.Cancellation);
+        var balancer = await processes.StartAsync(
+            balancers.Haproxy(poolers[0].Port, poolers[1].Port),
+            run.Cancellation
+        );
         var stack = balancer with
         {
-            Name = BalancerOptions.Stack,
+            Name = BalancerOptions.HaproxyStack,
             Version = poolers[0].Version,
             MorePids = [poolers[0].Pid!.Value, poolers[1].Pid!.Value],
         };
         _targets.Add(stack);
         return await CompareAsync(pgbench, stack, await StartPoolerAsync(BenchOptions.Dcp, options.Pool));
 
-        async Task<BenchTarget> StartPoolerAsync(string name, int pool)
+        async Task<BenchTarget> StartPoolerAsync(string name, int poolSize)
         {
-            var setup = CreatePoolerOptions(pool);
+            var setup = CreatePoolerOptions(poolSize);
             var program = await Poolers.FindAsync(name, setup, run.Cancellation);
-            return await programs.StartAsync(program.Configure(setup, peers.Postgres), run.Cancellation);
+            return await processes.StartAsync(program.Configure(setup, environment.Postgres), run.Cancellation);
         }
     }
 
@@ -127,11 +130,11 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
     {
         using EchoTarget firstBackend = new();
         using EchoTarget secondBackend = new();
-        await using BenchProcesses programs = new();
+        await using BenchProcesses processes = new();
         BenchTarget[] targets =
         [
-            await StartAsync(programs, balancers.Haproxy(firstBackend.Port, secondBackend.Port)),
-            await StartAsync(programs, Balancers.Dcp(firstBackend.Port, secondBackend.Port)),
+            await StartAsync(processes, balancers.Haproxy(firstBackend.Port, secondBackend.Port)),
+            await StartAsync(processes, Balancers.Dcp(firstBackend.Port, secondBackend.Port)),
         ];
         var samples = await run.CompareAsync("connections", targets, options.Rounds, MeasureAsync);
         return [.. samples.SelectMany(rounds => rounds)];
@@ -140,40 +143,40 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         {
             EchoClients clients = new(target.Port, ConnectingClients, TimeSpan.Zero, run.Time);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
-            var cpu = target.ReadCpu();
+            var cpuBefore = target.ReadCpuMicroseconds();
             var startedAt = run.Time.GetTimestamp();
             stop.CancelAfter(TimeSpan.FromSeconds(round == 0 ? 1 : options.Seconds));
             await clients.RunAsync(stop.Token);
             run.Cancellation.ThrowIfCancellationRequested();
             return new ConnectSample(
                 target.Name,
-                clients.Connections,
+                clients.SuccessCount,
                 clients.ErrorTimes.Count,
-                clients.Connections / run.Time.GetElapsedTime(startedAt).TotalSeconds,
-                (target.ReadCpu() - cpu) / Math.Max(1, clients.Connections)
+                clients.SuccessCount / run.Time.GetElapsedTime(startedAt).TotalSeconds,
+                (target.ReadCpuMicroseconds() - cpuBefore) / Math.Max(1, clients.SuccessCount)
             );
         }
     }
 
-    private async Task<OutageSample> MeasureOutageAsync(Func<int[], BenchProgram> balancer)
+    private async Task<OutageSample> MeasureOutageAsync(Func<int[], BenchProgram> createBalancer)
     {
         using EchoTarget firstBackend = new();
         using EchoTarget secondBackend = new();
-        await using BenchProcesses programs = new();
-        var target = await StartAsync(programs, balancer([firstBackend.Port, secondBackend.Port]));
+        await using BenchProcesses processes = new();
+        var target = await StartAsync(processes, createBalancer([firstBackend.Port, secondBackend.Port]));
         EchoClients clients = new(target.Port, OutageClients, OutageConnectInterval, run.Time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
-        var running = clients.RunAsync(stop.Token);
+        var clientsTask = clients.RunAsync(stop.Token);
         await Task.Delay(TimeBeforeKill, run.Cancellation);
         var killedAt = run.Time.GetTimestamp();
         firstBackend.Kill();
         await Task.Delay(TimeAfterKill, run.Cancellation);
         await stop.CancelAsync();
-        await running;
+        await clientsTask;
         long[] errors = [.. clients.ErrorTimes.Where(failedAt => failedAt >= killedAt)];
         return new OutageSample(
             target.Name,
-            clients.Connections,
+            clients.SuccessCount,
             errors.Length,
             errors.Length == 0 ? 0 : run.Time.GetElapsedTime(killedAt, errors.Max()).TotalMilliseconds,
             clients.MaxLatency.TotalMilliseconds

@@ -1,27 +1,27 @@
 namespace Dcp.Bench.Balancer;
 
 /// <summary>Configures HAProxy and dcp in front of local ports, with typical health checks and timeouts.</summary>
-/// <param name="haproxy">Path of the HAProxy executable.</param>
+/// <param name="haproxyPath">Path of the HAProxy executable.</param>
 /// <param name="version">HAProxy's version.</param>
 /// <param name="threads">HAProxy's thread count; 0 uses its default.</param>
-internal sealed class Balancers(string haproxy, string version, int threads)
+internal sealed class Balancers(string haproxyPath, string version, int threads)
 {
     private const int MaxConnections = 4000;
 
     /// <exception cref="BenchException">HAProxy is not installed.</exception>
     internal static async Task<Balancers> FindAsync(int threads, CancellationToken cancellation)
     {
-        var program = BenchProgram.Find("haproxy")
+        var program = BenchProgram.FindExecutable("haproxy")
             ?? throw new BenchException("HAProxy is not installed (Debian, Ubuntu: apt-get install haproxy)");
         var version = await BenchProgram.ReadFirstLineAsync(cancellation, program, "-v");
         return new Balancers(program, string.Join(' ', version.Split(' ').Take(3)), threads);
     }
 
-    internal BenchProgram Haproxy(params int[] targets) =>
+    internal BenchProgram Haproxy(params int[] targetPorts) =>
         new(
             BalancerOptions.Haproxy,
             version,
-            [haproxy, "-db", "-f", "{directory}/haproxy.cfg"],
+            [haproxyPath, "-db", "-f", "{directory}/haproxy.cfg"],
             (
                 "haproxy.cfg",
                 $$"""
@@ -44,13 +44,16 @@ internal sealed class Balancers(string haproxy, string version, int threads)
                     balance leastconn
                     option  tcp-check
                     default-server inter 2s fall 3 rise 2 fastinter 1s
-                {{string.Join('\n', targets.Select((target, i) => $"    server pgb{i + 1} 127.0.0.1:{target} check"))}}
+                {{string.Join(
+                    '\n',
+                    targetPorts.Select((target, i) => $"    server pgb{i + 1} 127.0.0.1:{target} check")
+                )}}
 
                 """
             )
         );
 
-    internal static BenchProgram Dcp(params int[] targets) =>
+    internal static BenchProgram Dcp(params int[] targetPorts) =>
         DcpExecutable.Serve(
             (
                 "dcp.ini",
@@ -64,7 +67,10 @@ internal sealed class Balancers(string haproxy, string version, int threads)
                 timeout client = 180s
                 timeout server = 180s
                 default_server = inter=2s fall=3 rise=2 fastinter=1s
-                {{string.Join('\n', targets.Select((target, i) => $"server pgb{i + 1} = 127.0.0.1:{target} check"))}}
+                {{string.Join(
+                    '\n',
+                    targetPorts.Select((target, i) => $"server pgb{i + 1} = 127.0.0.1:{target} check")
+                )}}
 
                 """
             )

@@ -5,16 +5,16 @@ namespace Dcp.Bench.Balancer;
 
 /// <summary>Clients that repeatedly connect, send a byte and wait for the echo.</summary>
 /// <param name="pause">Delay between a client's connections.</param>
-internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimeProvider time)
+internal sealed class EchoClients(int port, int clientCount, TimeSpan pause, TimeProvider time)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentBag<long> _errorTimes = [];
-    private long _connections;
+    private long _successCount;
     private long _maxLatencyTicks;
 
     /// <summary>Number of successful connections.</summary>
-    internal long Connections => Interlocked.Read(ref _connections);
+    internal long SuccessCount => Interlocked.Read(ref _successCount);
 
     /// <summary>Timestamps of the failed attempts.</summary>
     internal IReadOnlyCollection<long> ErrorTimes => _errorTimes;
@@ -23,7 +23,9 @@ internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimePro
 
     /// <summary>Runs until <paramref name="stop"/> is canceled, then waits for open connections to finish.</summary>
     internal Task RunAsync(CancellationToken stop) =>
-        Task.WhenAll(Enumerable.Range(0, clients).Select(_ => Task.Run(() => LoopAsync(stop), CancellationToken.None)));
+        Task.WhenAll(
+            Enumerable.Range(0, clientCount).Select(_ => Task.Run(() => LoopAsync(stop), CancellationToken.None))
+        );
 
     private async Task LoopAsync(CancellationToken stop)
     {
@@ -33,7 +35,7 @@ internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimePro
             var startedAt = time.GetTimestamp();
             if (await TryEchoAsync(buffer))
             {
-                Interlocked.Increment(ref _connections);
+                Interlocked.Increment(ref _successCount);
                 var elapsed = time.GetElapsedTime(startedAt).Ticks;
                 for (var currentMax = _maxLatencyTicks; elapsed > currentMax; currentMax = _maxLatencyTicks)
                     Interlocked.CompareExchange(ref _maxLatencyTicks, elapsed, currentMax);
@@ -51,12 +53,12 @@ internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimePro
     private async Task<bool> TryEchoAsync(byte[] buffer)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        using CancellationTokenSource limit = new(s_timeout);
+        using CancellationTokenSource timeout = new(s_timeout);
         try
         {
-            await socket.ConnectAsync("127.0.0.1", port, limit.Token);
-            await socket.SendAsync(buffer.AsMemory(0, 1), SocketFlags.None, limit.Token);
-            return await socket.ReceiveAsync(buffer, SocketFlags.None, limit.Token) == 1;
+            await socket.ConnectAsync("127.0.0.1", port, timeout.Token);
+            await socket.SendAsync(buffer.AsMemory(0, 1), SocketFlags.None, timeout.Token);
+            return await socket.ReceiveAsync(buffer, SocketFlags.None, timeout.Token) == 1;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {

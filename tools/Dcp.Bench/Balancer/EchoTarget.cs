@@ -7,7 +7,7 @@ namespace Dcp.Bench.Balancer;
 internal sealed class EchoTarget : IDisposable
 {
     private readonly Socket _listener;
-    private readonly HashSet<Socket> _open = [];
+    private readonly HashSet<Socket> _openSockets = [];
     private readonly Lock _gate = new();
     private bool _isDead;
 
@@ -29,7 +29,7 @@ internal sealed class EchoTarget : IDisposable
         lock (_gate)
         {
             _isDead = true;
-            foreach (var socket in _open)
+            foreach (var socket in _openSockets)
             {
                 socket.LingerState = new LingerOption(enable: true, 0);
                 socket.Dispose();
@@ -58,7 +58,7 @@ internal sealed class EchoTarget : IDisposable
                 if (_isDead)
                     socket.Dispose();
                 else
-                    _open.Add(socket);
+                    _openSockets.Add(socket);
             }
 
             _ = EchoAsync(socket);
@@ -81,7 +81,7 @@ internal sealed class EchoTarget : IDisposable
         }
 
         lock (_gate)
-            _open.Remove(socket);
+            _openSockets.Remove(socket);
         socket.Dispose();
     }
 }

@@ -6,11 +6,16 @@ using Npgsql;
 namespace Dcp.Bench.Copy;
 
 /// <summary>A table of a given size, and concurrent clients that copy it out or copy the same amount in.</summary>
-internal sealed class CopyClients(ScratchPostgres postgres, int count, int megabytes, CancellationToken cancellation)
+internal sealed class CopyClients(
+    ScratchPostgres postgres,
+    int clientCount,
+    int megabytes,
+    CancellationToken cancellation
+)
 {
-    private readonly byte[] _megabyte = CopyRows.CreateMegabyte();
+    private readonly byte[] _megabyteOfRows = CopyRows.CreateMegabyte();
 
-    private long Rows => (long)CopyRows.RowsPerMegabyte * megabytes;
+    private long RowCount => (long)CopyRows.RowsPerMegabyte * megabytes;
 
     /// <exception cref="BenchException">The database rejected the login.</exception>
     internal async Task PrepareAsync()
@@ -18,10 +23,10 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
         await using var direct = await OpenAsync(postgres.Port, 1);
         var connection = direct.Connections[0];
         await connection.RunAsync(
-            $"create unlogged table copied_out as select repeat('x', {CopyRows.TextBytes}) as line from generate_series(1, {Rows})",
+            $"create unlogged table copied_out as select repeat('x', {CopyRows.TextBytes}) as line from generate_series(1, {RowCount})",
             cancellation
         );
-        for (var client = 0; client < count; client++)
+        for (var client = 0; client < clientCount; client++)
             await connection.RunAsync($"create unlogged table {GetTableName(client)} (line text)", cancellation);
     }
 
@@ -36,17 +41,17 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
     {
         await using var direct = await OpenAsync(postgres.Port, 1);
         var connection = direct.Connections[0];
-        for (var client = 0; client < count; client++)
+        for (var client = 0; client < clientCount; client++)
             await connection.RunAsync($"truncate {GetTableName(client)}", cancellation);
         var elapsed = await RunAllAsync(port, WriteAsync);
-        for (var client = 0; client < count; client++)
+        for (var client = 0; client < clientCount; client++)
         {
             var rows = await connection.QueryScalarAsync<long>(
                 $"select count(*) from {GetTableName(client)}",
                 cancellation
             );
-            if (rows != Rows)
-                throw new BenchException($"{GetTableName(client)} has {rows} rows, but {Rows} were sent");
+            if (rows != RowCount)
+                throw new BenchException($"{GetTableName(client)} has {rows} rows, but {RowCount} were sent");
         }
 
         return elapsed;
@@ -56,7 +61,7 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
 
     private async Task<TimeSpan> RunAllAsync(int port, Func<NpgsqlConnection, int, Task> copyAsync)
     {
-        await using var clients = await OpenAsync(port, count);
+        await using var clients = await OpenAsync(port, clientCount);
         var startedAt = Stopwatch.GetTimestamp();
         try
         {
@@ -78,29 +83,29 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
     {
         var buffer = new byte[64 * 1024];
         long total = 0;
-        await using var rows = await connection.BeginRawBinaryCopyAsync(
+        await using var stream = await connection.BeginRawBinaryCopyAsync(
             "copy copied_out to stdout (format binary)",
             cancellation
         );
-        for (int read; (read = await rows.ReadAsync(buffer, cancellation)) > 0; )
+        for (int read; (read = await stream.ReadAsync(buffer, cancellation)) > 0; )
             total += read;
-        var expected = CopyRows.Header.Length + (Rows * CopyRows.RowBytes) + CopyRows.Trailer.Length;
+        var expected = CopyRows.Header.Length + (RowCount * CopyRows.RowBytes) + CopyRows.Trailer.Length;
         if (total != expected)
             throw new BenchException($"client {client} received {total} bytes, expected {expected}");
     }
 
     private async Task WriteAsync(NpgsqlConnection connection, int client)
     {
-        await using var rows = await connection.BeginRawBinaryCopyAsync(
+        await using var stream = await connection.BeginRawBinaryCopyAsync(
             $"copy {GetTableName(client)} from stdin (format binary)",
             cancellation
         );
-        await rows.WriteAsync(CopyRows.Header, cancellation);
+        await stream.WriteAsync(CopyRows.Header, cancellation);
         for (var megabyte = 0; megabyte < megabytes; megabyte++)
-            await rows.WriteAsync(_megabyte, cancellation);
-        await rows.WriteAsync(CopyRows.Trailer, cancellation);
+            await stream.WriteAsync(_megabyteOfRows, cancellation);
+        await stream.WriteAsync(CopyRows.Trailer, cancellation);
     }
 
-    private Task<BenchClients> OpenAsync(int port, int number) =>
-        BenchClients.OpenAsync(postgres, port, number, tls: false, cancellation);
+    private Task<BenchClients> OpenAsync(int port, int connectionCount) =>
+        BenchClients.OpenAsync(postgres, port, connectionCount, tls: false, cancellation);
 }

@@ -11,7 +11,7 @@ namespace Dcp.Bench.Cores;
 /// <param name="quota">Shared limit on the number of transactions; null for none.</param>
 internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = null) : ScriptedPeer
 {
-    internal const string Name = "bench";
+    internal const string ApplicationName = "bench";
 
     private byte[] _request = requests.First;
 
@@ -41,7 +41,7 @@ internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = nu
         FrontendMessages.WriteStartupMessage(
             startup,
             StartupCode.Protocol30,
-            [new("user", "app"), new("database", "app"), new("application_name", Name)]
+            [new("user", "app"), new("database", "app"), new("application_name", ApplicationName)]
         );
         return startup.WrittenMemory;
     }

@@ -16,7 +16,7 @@ internal sealed class CoresDatabase : ScriptedPeer
     private const string Int4 = "\0\0\0\u0017\0\u0004";
     private const string Text = "\0\0\0\u0019\u00ff\u00ff";
 
-    private static readonly byte[] s_login =
+    private static readonly byte[] s_loginResponse =
     [
         .. Message('R', "\0\0\0\0"),
         .. Message('S', "server_version\015.0\0"),
@@ -34,7 +34,7 @@ internal sealed class CoresDatabase : ScriptedPeer
         .. Message('Z', "I"),
     ];
 
-    private static readonly byte[] s_response =
+    private static readonly byte[] s_queryResponse =
     [
         .. Message('T', "\0\u0001abalance\0\0\0\u0040\u0001\0\u0003\0\0\0\u0017\0\u0004\u00ff\u00ff\u00ff\u00ff\0\0"),
         .. Message('D', "\0\u0001\0\0\0\u00010"),
@@ -43,8 +43,8 @@ internal sealed class CoresDatabase : ScriptedPeer
     ];
 
     private static readonly byte[] s_statement = Encoding.Latin1.GetBytes(CoresRequests.Statement + '\0');
-    private static readonly byte[] s_clientName = Encoding.Latin1.GetBytes(CoresClient.Name);
-    private static readonly byte[] s_nameChanged = Message('S', $"application_name\0{CoresClient.Name}\0");
+    private static readonly byte[] s_clientName = Encoding.Latin1.GetBytes(CoresClient.ApplicationName);
+    private static readonly byte[] s_nameChanged = Message('S', $"application_name\0{CoresClient.ApplicationName}\0");
     private static readonly byte[] s_ready = Message('Z', "I");
     private static readonly byte[] s_noColumns = Message('T', "\0\0");
     private static readonly byte[] s_noRows = Message('C', "SELECT 0\0");
@@ -67,12 +67,12 @@ internal sealed class CoresDatabase : ScriptedPeer
     ];
 
     /// <summary>The null-terminated names under which <see cref="CoresRequests.Statement"/> is prepared.</summary>
-    private readonly List<byte[]> _names = [];
+    private readonly List<byte[]> _statementNames = [];
 
     private readonly ArrayBufferWriter<byte> _output = new();
 
     /// <summary>A partially received message.</summary>
-    private byte[] _incomplete = [];
+    private byte[] _partialMessage = [];
 
     private bool _isLoggedIn;
     private bool _portalHasRow;
@@ -81,11 +81,11 @@ internal sealed class CoresDatabase : ScriptedPeer
     {
         // The mock's instructions are counted with the pooler's, so the most common request has a fast path.
         if (bytes.SequenceEqual(CoresRequests.Query))
-            return s_response;
+            return s_queryResponse;
         if (_isLoggedIn)
-            return RespondToMessages(_incomplete.Length == 0 ? bytes : (byte[])[.. _incomplete, .. bytes]);
+            return RespondToMessages(_partialMessage.Length == 0 ? bytes : (byte[])[.. _partialMessage, .. bytes]);
         _isLoggedIn = true;
-        return s_login;
+        return s_loginResponse;
     }
 
     /// <summary>Builds a message whose body is Latin-1 text.</summary>
@@ -113,7 +113,7 @@ internal sealed class CoresDatabase : ScriptedPeer
             bytes = bytes[end..];
         }
 
-        _incomplete = bytes.ToArray();
+        _partialMessage = bytes.ToArray();
         return _output.WrittenMemory;
     }
 
@@ -124,7 +124,7 @@ internal sealed class CoresDatabase : ScriptedPeer
         switch ((char)message[0])
         {
             case 'Q' when message.SequenceEqual(CoresRequests.Query):
-                return s_response;
+                return s_queryResponse;
             case 'Q' when body.IndexOf("txid_snapshot_xmin"u8) >= 0:
                 Write(s_emptySchemaRow);
                 Write(s_noRows);
@@ -132,18 +132,18 @@ internal sealed class CoresDatabase : ScriptedPeer
             case 'Q':
                 Write(s_noColumns);
                 Write(s_noRows);
-                ReportName(body);
+                ReportApplicationName(body);
                 return s_ready;
             case 'P':
                 Prepare(body);
                 return "1\0\0\0\u0004"u8;
             case 'B':
-                _portalHasRow = IndexOf(body[ReadFirstString(body).Length..]) >= 0;
+                _portalHasRow = IndexOfStatement(body[ReadFirstString(body).Length..]) >= 0;
                 if (!_portalHasRow)
-                    ReportName(body);
+                    ReportApplicationName(body);
                 return "2\0\0\0\u0004"u8;
             case 'D' when body[0] == 'S':
-                var hasRow = IndexOf(body[1..]) >= 0;
+                var hasRow = IndexOfStatement(body[1..]) >= 0;
                 Write(hasRow ? "t\0\0\0\n\0\u0001\0\0\0\u0017"u8 : "t\0\0\0\u0006\0\0"u8);
                 return hasRow ? s_columns : s_noColumns;
             case 'D':
@@ -162,25 +162,25 @@ internal sealed class CoresDatabase : ScriptedPeer
     private void Prepare(ReadOnlySpan<byte> body)
     {
         var name = ReadFirstString(body);
-        var index = IndexOf(name);
+        var index = IndexOfStatement(name);
         if (body[name.Length..].StartsWith(s_statement))
         {
             if (index < 0)
-                _names.Add(name.ToArray());
+                _statementNames.Add(name.ToArray());
             return;
         }
 
         if (index >= 0)
-            _names.RemoveAt(index);
-        ReportName(body);
+            _statementNames.RemoveAt(index);
+        ReportApplicationName(body);
     }
 
     /// <summary>Looks up the statement name that starts these bytes; -1 if it is not the clients' statement.</summary>
-    private int IndexOf(ReadOnlySpan<byte> bytes)
+    private int IndexOfStatement(ReadOnlySpan<byte> bytes)
     {
-        for (var i = 0; i < _names.Count; i++)
+        for (var i = 0; i < _statementNames.Count; i++)
         {
-            if (bytes.StartsWith(_names[i]))
+            if (bytes.StartsWith(_statementNames[i]))
                 return i;
         }
 
@@ -190,7 +190,7 @@ internal sealed class CoresDatabase : ScriptedPeer
     /// <summary>
     /// The clients set only application_name, so a message from dcp that contains the name must be setting it.
     /// </summary>
-    private void ReportName(ReadOnlySpan<byte> body)
+    private void ReportApplicationName(ReadOnlySpan<byte> body)
     {
         if (body.IndexOf(s_clientName) >= 0)
             Write(s_nameChanged);

@@ -14,15 +14,15 @@ internal sealed record CoresModel(double WorkMicroseconds, double SharingMicrose
     /// <summary>Throughput of n reactors divided by that of one.</summary>
     public double Speedup(int reactors)
     {
-        var unlocked =
+        var unlockedTime =
             Math.Max(0, WorkMicroseconds - HoldMicroseconds) + (SharingMicroseconds * 2 * (reactors - 1) / reactors);
-        double queue = 0;
+        double queueLength = 0;
         double rate = 0;
         for (var n = 1; n <= reactors; n++)
         {
-            var residence = HoldMicroseconds * (1 + queue);
-            rate = n / (unlocked + residence);
-            queue = rate * residence;
+            var residenceTime = HoldMicroseconds * (1 + queueLength);
+            rate = n / (unlockedTime + residenceTime);
+            queueLength = rate * residenceTime;
         }
 
         return rate * WorkMicroseconds;

@@ -26,14 +26,14 @@ internal sealed class CoresPooler : IAsyncDisposable
     /// <summary>The only pool, once a client has logged in.</summary>
     internal Pool OnlyPool => _pooler.Host.Pools.All.Single();
 
-    internal static async Task<CoresPooler> StartAsync(int reactors, int pool, TimeProvider clock)
+    internal static async Task<CoresPooler> StartAsync(int reactorCount, int poolSize, TimeProvider clock)
     {
-        MemoryTransport transport = new(new MemorySettings { Reactors = reactors, Clock = clock });
+        MemoryTransport transport = new(new MemorySettings { Reactors = reactorCount, Clock = clock });
         transport.ServeScripted(s_databaseAddress, () => new CoresDatabase());
         transport.StartThreads();
-        CoresPooler started = new(transport, new Pooler(CreateConfig(pool), transport, NullLogger.Instance));
-        await started._pooler.StartAsync();
-        return started;
+        CoresPooler instance = new(transport, new Pooler(CreateConfig(poolSize), transport, NullLogger.Instance));
+        await instance._pooler.StartAsync();
+        return instance;
     }
 
     public async ValueTask DisposeAsync()
@@ -44,7 +44,7 @@ internal sealed class CoresPooler : IAsyncDisposable
 
     internal void Connect(CoresClient client) => Transport.ConnectScripted(s_poolerAddress, client);
 
-    private static DcpConfig CreateConfig(int pool)
+    private static DcpConfig CreateConfig(int poolSize)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"""
@@ -57,7 +57,7 @@ internal sealed class CoresPooler : IAsyncDisposable
             auth_type = any
             pool_mode = transaction
             max_client_conn = 20000
-            default_pool_size = {pool}
+            default_pool_size = {poolSize}
             server_tls_sslmode = disable
             """,
             "bench.ini"

@@ -46,9 +46,9 @@ internal sealed record CoresReport(
     IReadOnlyList<CoresSeries> Series
 )
 {
-    /// <summary>See <see cref="CoresOptions.Transaction"/>.</summary>
+    /// <summary>See <see cref="CoresOptions.TransactionMicroseconds"/>.</summary>
     [JsonIgnore]
-    public double? Transaction { get; init; }
+    public double? TransactionMicroseconds { get; init; }
 }
 
 internal sealed record CoresOptions
@@ -60,7 +60,7 @@ internal sealed record CoresOptions
     /// <summary>One of <see cref="CoresRequests.Modes"/>.</summary>
     public string Mode { get; init; } = CoresRequests.Modes[0];
 
-    public int Pool { get; init; }
+    public int PoolSize { get; init; }
 
     public int Rounds { get; init; }
 
@@ -68,14 +68,14 @@ internal sealed record CoresOptions
     public int Seconds { get; init; }
 
     /// <summary>Pins each reactor to one processor.</summary>
-    public bool Pinned { get; init; }
+    public bool PinsReactors { get; init; }
 
     /// <summary>Measures contention on the pool's lock.</summary>
-    public bool Metered { get; init; }
+    public bool MetersLock { get; init; }
 
     /// <summary>CPU microseconds of a complete transaction. The model is also computed for this cost.</summary>
-    public double? Transaction { get; init; }
+    public double? TransactionMicroseconds { get; init; }
 
     /// <summary>Runs this many transactions on one reactor instead of measuring.</summary>
-    public int? Transactions { get; init; }
+    public int? FixedTransactionCount { get; init; }
 }

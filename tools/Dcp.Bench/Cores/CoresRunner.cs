@@ -36,15 +36,15 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             run.Started,
             run.Machine,
             options.Mode,
-            options.Pool,
+            options.PoolSize,
             options.Rounds,
             options.Seconds,
-            options.Pinned,
-            options.Metered,
+            options.PinsReactors,
+            options.MetersLock,
             series
         )
         {
-            Transaction = options.Transaction,
+            TransactionMicroseconds = options.TransactionMicroseconds,
         };
     }
 
@@ -57,7 +57,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
         CancellationToken cancellation
     )
     {
-        await using var pooler = await CoresPooler.StartAsync(1, options.Pool, new StoppedClock());
+        await using var pooler = await CoresPooler.StartAsync(1, options.PoolSize, new StoppedClock());
         CoresQuota quota = new(transactions);
         var requests = CoresRequests.ForMode(options.Mode);
         for (var i = 0; i < options.Clients[0]; i++)
@@ -65,25 +65,25 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
         await quota.Done.WaitAsync(cancellation);
     }
 
-    private async Task<CoresSample?> MeasureAsync(int count, int number)
+    private async Task<CoresSample?> MeasureAsync(int clientCount, int reactorCount)
     {
-        await using var pooler = await CoresPooler.StartAsync(number, options.Pool, TimeProvider.System);
+        await using var pooler = await CoresPooler.StartAsync(reactorCount, options.PoolSize, TimeProvider.System);
         var transport = pooler.Transport;
-        for (var i = 0; options.Pinned && i < number; i++)
+        for (var i = 0; options.PinsReactors && i < reactorCount; i++)
         {
             var cpu = i % Environment.ProcessorCount;
             transport.Reactors[i].Post(() => Affinity.Pin(cpu));
         }
 
         var requests = CoresRequests.ForMode(options.Mode);
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < clientCount; i++)
             pooler.Connect(new CoresClient(requests));
         await Task.Delay(s_warmUp, run.Cancellation);
         var pool = pooler.OnlyPool;
-        var meter = options.Metered ? pool.StartLockMeter() : null;
-        var before = Read(transport, pool);
+        var meter = options.MetersLock ? pool.StartLockMeter() : null;
+        var before = ReadCounters(transport, pool);
         await Task.Delay(TimeSpan.FromSeconds(options.Seconds), run.Cancellation);
-        var after = Read(transport, pool);
+        var after = ReadCounters(transport, pool);
 
         var elapsed = after.Time - before.Time;
         var cpuTime = after.Cpu - before.Cpu;
@@ -106,7 +106,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
         );
     }
 
-    private static (double Time, double Cpu, long Transactions, long Moves, long Allocated) Read(
+    private static (double Time, double Cpu, long Transactions, long Moves, long Allocated) ReadCounters(
         MemoryTransport transport,
         Pool pool
     )

@@ -5,7 +5,7 @@ namespace Dcp.Bench.Growth;
 /// <summary>Times <c>dcp check</c> and RELOAD with many databases and as many users.</summary>
 internal sealed class ConfigCase(int size) : IGrowthCase
 {
-    private const string Admin = "admin";
+    private const string AdminUser = "admin";
 
     public IReadOnlyList<string> MetricNames { get; } =
     ["databases and users: dcp check", "databases and users: RELOAD"];
@@ -15,7 +15,7 @@ internal sealed class ConfigCase(int size) : IGrowthCase
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
         StringBuilder entries = new("[databases]\n");
-        StringBuilder secrets = new($"\"{Admin}\" \"\"\n");
+        StringBuilder secrets = new($"\"{AdminUser}\" \"\"\n");
         for (var i = 0; i < size; i++)
             entries.Append($"app{i} = host=127.0.0.1 port=1 pool_size=5\n");
         entries.Append("[users]\n");
@@ -25,16 +25,16 @@ internal sealed class ConfigCase(int size) : IGrowthCase
             secrets.Append($"\"user{i}\" \"secret{i}\"\n");
         }
 
-        var program = GrowthPooler.Configure(entries.ToString(), Admin, secrets.ToString());
-        var check = await BestTime.MeasureCommandAsync(
+        var program = GrowthPooler.Configure(entries.ToString(), AdminUser, secrets.ToString());
+        var checkMs = await BestTime.MeasureCommandAsync(
             program with
             {
                 Command = [DcpExecutable.Placeholder, "check", program.Command[^1]],
             },
             cancellation
         );
-        await using var pooler = await GrowthPooler.StartAsync(program, Admin, cancellation);
+        await using var pooler = await GrowthPooler.StartAsync(program, AdminUser, cancellation);
         using var console = await pooler.ConnectAsync("pgbouncer", cancellation);
-        return [check, await BestTime.MeasureBestAsync(() => console.QueryAsync("RELOAD", cancellation))];
+        return [checkMs, await BestTime.MeasureBestAsync(() => console.QueryAsync("RELOAD", cancellation))];
     }
 }

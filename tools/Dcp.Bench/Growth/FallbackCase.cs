@@ -20,9 +20,9 @@ internal sealed class FallbackCase(ScratchPostgres postgres, int size) : IGrowth
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
         await using var pooler = await GrowthPooler.StartAsync(postgres, "*", cancellation);
-        using var other = await pooler.ConnectAsync("other", cancellation);
-        await other.QueryAsync("select 1", cancellation);
-        var before = pooler.CpuMs;
+        using var otherClient = await pooler.ConnectAsync("other", cancellation);
+        await otherClient.QueryAsync("select 1", cancellation);
+        var cpuBefore = pooler.CpuMs;
         await Parallel.ForEachAsync(
             Enumerable.Range(0, size),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentLogins, CancellationToken = cancellation },
@@ -35,11 +35,11 @@ internal sealed class FallbackCase(ScratchPostgres postgres, int size) : IGrowth
         var cpuAfterConnects = pooler.CpuMs;
         await Task.Delay(s_idleTime, cancellation);
         var cpuAfterIdle = pooler.CpuMs;
-        var wait = await GrowthPooler.MeasureMaxWaitAsync(
-            other,
+        var maxWaitMs = await GrowthPooler.MeasureMaxWaitAsync(
+            otherClient,
             () => Task.Delay(s_maintenanceTime, cancellation),
             cancellation
         );
-        return [cpuAfterConnects - before, (cpuAfterIdle - cpuAfterConnects) / s_idleTime.TotalSeconds, wait];
+        return [cpuAfterConnects - cpuBefore, (cpuAfterIdle - cpuAfterConnects) / s_idleTime.TotalSeconds, maxWaitMs];
     }
 }

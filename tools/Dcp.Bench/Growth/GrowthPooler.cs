@@ -10,15 +10,15 @@ internal sealed class GrowthPooler : IAsyncDisposable
 {
     private const int Rounds = 5;
 
-    private readonly BenchProcesses _programs;
+    private readonly BenchProcesses _processes;
     private readonly BenchTarget _target;
     private readonly string _user;
 
-    private GrowthPooler(BenchProcesses programs, BenchTarget target, string user) =>
-        (_programs, _target, _user) = (programs, target, user);
+    private GrowthPooler(BenchProcesses processes, BenchTarget target, string user) =>
+        (_processes, _target, _user) = (processes, target, user);
 
     /// <summary>CPU time used so far, in milliseconds.</summary>
-    internal double CpuMs => _target.ReadCpu() / 1000;
+    internal double CpuMs => _target.ReadCpuMicroseconds() / 1000;
 
     /// <summary>Starts dcp in front of a scratch PostgreSQL.</summary>
     /// <param name="name">Name of the database entry.</param>
@@ -44,14 +44,14 @@ internal sealed class GrowthPooler : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        BenchProcesses programs = new();
+        BenchProcesses processes = new();
         try
         {
-            return new GrowthPooler(programs, await programs.StartAsync(program, cancellation), user);
+            return new GrowthPooler(processes, await processes.StartAsync(program, cancellation), user);
         }
         catch
         {
-            await programs.DisposeAsync();
+            await processes.DisposeAsync();
             throw;
         }
     }
@@ -83,7 +83,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
             ("userlist.txt", secrets)
         );
 
-    public ValueTask DisposeAsync() => _programs.DisposeAsync();
+    public ValueTask DisposeAsync() => _processes.DisposeAsync();
 
     /// <exception cref="BenchException">The pooler rejected the login.</exception>
     internal async Task<SimpleQueryClient> ConnectAsync(string database, CancellationToken cancellation)
@@ -99,7 +99,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
     }
 
     /// <summary>Logs in, and returns the client's stream.</summary>
-    internal async Task<Stream> OpenAsync(string database, CancellationToken cancellation)
+    internal async Task<Stream> OpenStreamAsync(string database, CancellationToken cancellation)
     {
         TcpClient socket = new() { NoDelay = true };
         await socket.ConnectAsync(IPAddress.Loopback, _target.Port, cancellation);

@@ -5,7 +5,7 @@ using Dcp.Workload.Database;
 namespace Dcp.Bench.Growth;
 
 /// <summary>Kinds of messages that a client sends in one pipeline.</summary>
-internal enum Pipeline
+internal enum PipelineKind
 {
     /// <summary>Simple queries.</summary>
     Queries,
@@ -15,11 +15,11 @@ internal enum Pipeline
 }
 
 /// <summary>One client sends a long pipeline while another sends queries one at a time.</summary>
-internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int size) : IGrowthCase
+internal sealed class PipelineCase(ScratchPostgres postgres, PipelineKind kind, int size) : IGrowthCase
 {
-    private int _pipelines;
+    private int _pipelineCount;
 
-    private readonly string _label = kind == Pipeline.Queries ? "pipeline of queries" : "pipeline of Parse";
+    private readonly string _label = kind == PipelineKind.Queries ? "pipeline of queries" : "pipeline of Parse";
 
     public IReadOnlyList<string> MetricNames => [$"{_label}: CPU", $"{_label}: longest wait of another"];
 
@@ -32,45 +32,45 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
         await using var pooler = await GrowthPooler.StartAsync(postgres, "app", cancellation);
-        using var other = await pooler.ConnectAsync("app", cancellation);
-        await other.QueryAsync("select 1", cancellation);
+        using var otherClient = await pooler.ConnectAsync("app", cancellation);
+        await otherClient.QueryAsync("select 1", cancellation);
         await SendAsync(pooler, 1, cancellation);
-        var repeats = BaseSize * GrowthRunner.Factors[^1] / size;
+        var repeats = BaseSize * GrowthRunner.SizeFactors[^1] / size;
         double cpu = 0;
         for (var i = 0; i < repeats; i++)
         {
-            var before = pooler.CpuMs;
+            var cpuBefore = pooler.CpuMs;
             await SendAsync(pooler, size, cancellation);
-            cpu += pooler.CpuMs - before;
+            cpu += pooler.CpuMs - cpuBefore;
         }
 
-        var wait = await GrowthPooler.MeasureMaxWaitAsync(
-            other,
+        var maxWaitMs = await GrowthPooler.MeasureMaxWaitAsync(
+            otherClient,
             () => Task.Run(() => SendAsync(pooler, size, cancellation), cancellation),
             cancellation
         );
-        return [cpu / repeats, wait];
+        return [cpu / repeats, maxWaitMs];
     }
 
     private async Task SendAsync(GrowthPooler pooler, int size, CancellationToken cancellation)
     {
-        // Use a statement that no server connection has prepared, so that all responses wait for the first.
-        var sql = $"select {++_pipelines}";
+        // Use a statement that no server connection has prepared, so that all responses queue behind the first Parse.
+        var sql = $"select {++_pipelineCount}";
         ArrayBufferWriter<byte> output = new();
         for (var i = 0; i < size; i++)
         {
-            if (kind == Pipeline.Queries)
+            if (kind == PipelineKind.Queries)
                 FrontendMessages.WriteQuery(output, sql);
             else
                 FrontendMessages.WriteParse(output, $"name{i}", sql);
         }
 
-        if (kind == Pipeline.Parses)
+        if (kind == PipelineKind.Parses)
             FrontendMessages.WriteSync(output);
-        await using var stream = await pooler.OpenAsync("app", cancellation);
-        var reading = ReadAsync(stream, kind == Pipeline.Queries ? size : 1, cancellation);
+        await using var stream = await pooler.OpenStreamAsync("app", cancellation);
+        var readTask = ReadAsync(stream, kind == PipelineKind.Queries ? size : 1, cancellation);
         await stream.WriteAsync(output.WrittenMemory, cancellation);
-        await reading;
+        await readTask;
     }
 
     /// <summary>Reads until the given number of ReadyForQuery messages has arrived.</summary>

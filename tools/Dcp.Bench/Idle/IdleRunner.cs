@@ -30,21 +30,32 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
         );
     }
 
-    private async Task<IdleSample?> MeasureAsync(string name, int count)
+    private async Task<IdleSample?> MeasureAsync(string name, int clientCount)
     {
-        await using var peers = await BenchEnvironment.StartAsync(options with { Targets = [name] }, run.Cancellation);
-        var target = peers.Targets[0];
+        await using var environment = await BenchEnvironment.StartAsync(
+            options with
+            {
+                Targets = [name],
+            },
+            run.Cancellation
+        );
+        var target = environment.Targets[0];
 
         // The first client triggers the creation of the pool and other one-time allocations.
-        await using var first = await OpenAsync(1);
+        await using var firstClient = await OpenAsync(1);
         await Task.Delay(SettleTime, run.Cancellation);
-        var empty = ReadMemory(target);
-        await using var clients = await OpenAsync(count);
+        var emptyBytes = ReadMemory(target);
+        await using var clients = await OpenAsync(clientCount);
         await Task.Delay(SettleTime, run.Cancellation);
-        return new IdleSample(target.Version, target.StartMs ?? 0, empty, (ReadMemory(target) - empty) / count);
+        return new IdleSample(
+            target.Version,
+            target.StartMs ?? 0,
+            emptyBytes,
+            (ReadMemory(target) - emptyBytes) / clientCount
+        );
 
-        Task<BenchClients> OpenAsync(int number) =>
-            BenchClients.OpenAsync(peers.Postgres, target.Port, number, options.Tls, run.Cancellation);
+        Task<BenchClients> OpenAsync(int connectionCount) =>
+            BenchClients.OpenAsync(environment.Postgres, target.Port, connectionCount, options.Tls, run.Cancellation);
     }
 
     private double ReadMemory(BenchTarget target) =>

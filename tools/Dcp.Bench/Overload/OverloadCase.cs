@@ -9,7 +9,7 @@ internal sealed record OverloadCase(string Name)
     internal const double JobSeconds = 0.05;
 
     /// <summary>Jobs per second that the pool can complete.</summary>
-    internal const double Capacity = PoolSize / JobSeconds;
+    internal const double JobsPerSecond = PoolSize / JobSeconds;
 
     internal static IReadOnlyList<OverloadCase> All { get; } =
     [

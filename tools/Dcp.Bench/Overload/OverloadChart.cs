@@ -51,7 +51,7 @@ internal static class OverloadChart
     {
         var (options, capacity) = (report.Options, report.Capacity);
         var maxValue = Math.Max(capacity * 1.1, results.Max(result => result.Useful.Max()));
-        var (from, to) = (X(OverloadOptions.Before), X(options.End));
+        var (from, to) = (X(OverloadOptions.LeadInSeconds), X(options.End));
         Add(svg, $"<rect x='{from:0.#}' y='{Top}' width='{to - from:0.#}' height='{Bottom - Top}' fill='#f1f3f6'/>");
         Add(
             svg,

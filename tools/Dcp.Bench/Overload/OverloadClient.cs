@@ -31,14 +31,14 @@ internal sealed class OverloadClient
     /// <summary>Connects and logs in. Returns null on failure or timeout.</summary>
     internal static async Task<OverloadClient?> LogInAsync(
         Reactor reactor,
-        EndPoint pooler,
-        IReadOnlyList<KeyValuePair<string, string>> login,
+        EndPoint poolerAddress,
+        IReadOnlyList<KeyValuePair<string, string>> startupParameters,
         long expiresAt
     )
     {
-        if (await ConnectAsync(reactor, pooler, expiresAt) is not { } client)
+        if (await ConnectAsync(reactor, poolerAddress, expiresAt) is not { } client)
             return null;
-        FrontendMessages.WriteStartupMessage(client._connection, StartupCode.Protocol30, [.. login]);
+        FrontendMessages.WriteStartupMessage(client._connection, StartupCode.Protocol30, [.. startupParameters]);
         if (await client.ReadResponseAsync(expiresAt) == true)
             return client;
         client.Close();
@@ -57,23 +57,23 @@ internal sealed class OverloadClient
     /// Cancels the way drivers do: waits for the cancel connection to close, then for the statement's response. Returns
     /// false if none arrives.
     /// </summary>
-    internal async Task<bool> CancelAsync(EndPoint pooler, long expiresAt)
+    internal async Task<bool> CancelAsync(EndPoint poolerAddress, long expiresAt)
     {
-        if (await ConnectAsync(_signal.Reactor, pooler, expiresAt) is not { } request)
+        if (await ConnectAsync(_signal.Reactor, poolerAddress, expiresAt) is not { } cancelClient)
             return false;
-        var process = BinaryPrimitives.ReadInt32BigEndian(_cancelKey);
-        FrontendMessages.WriteCancelRequest(request._connection, process, _cancelKey.AsSpan(sizeof(int)));
-        await request.ReadResponseAsync(expiresAt);
-        request.Close();
+        var processId = BinaryPrimitives.ReadInt32BigEndian(_cancelKey);
+        FrontendMessages.WriteCancelRequest(cancelClient._connection, processId, _cancelKey.AsSpan(sizeof(int)));
+        await cancelClient.ReadResponseAsync(expiresAt);
+        cancelClient.Close();
         return await ReadResponseAsync(expiresAt) is not null;
     }
 
     internal void Close() => _connection.Close();
 
-    private static async Task<OverloadClient?> ConnectAsync(Reactor reactor, EndPoint pooler, long expiresAt)
+    private static async Task<OverloadClient?> ConnectAsync(Reactor reactor, EndPoint poolerAddress, long expiresAt)
     {
-        var limit = reactor.Elapsed(reactor.Now, Math.Max(expiresAt, reactor.Now)) + TimeSpan.FromMilliseconds(1);
-        var result = await reactor.ConnectAsync(pooler, SocketSettings.Default, limit);
+        var timeout = reactor.Elapsed(reactor.Now, Math.Max(expiresAt, reactor.Now)) + TimeSpan.FromMilliseconds(1);
+        var result = await reactor.ConnectAsync(poolerAddress, SocketSettings.Default, timeout);
         return result.Connection is { } connection ? new OverloadClient(connection) : null;
     }
 

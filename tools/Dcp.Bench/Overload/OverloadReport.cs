@@ -4,10 +4,10 @@ namespace Dcp.Bench.Overload;
 internal sealed record OverloadOptions
 {
     /// <summary>Seconds of normal load before the overload.</summary>
-    internal const int Before = 1;
+    internal const int LeadInSeconds = 1;
 
     /// <summary>Initial seconds of the overload that are excluded, because the queue is still filling.</summary>
-    internal const int Filling = 2;
+    internal const int QueueFillSeconds = 2;
 
     public IReadOnlyList<string> Targets { get; init; } = [];
 
@@ -32,7 +32,7 @@ internal sealed record OverloadOptions
     /// <summary>Output file for the chart; null for none.</summary>
     internal string? Chart { get; init; }
 
-    internal int End => Before + Seconds;
+    internal int End => LeadInSeconds + Seconds;
 
     internal int Length => End + After;
 }

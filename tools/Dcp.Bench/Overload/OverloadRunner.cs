@@ -21,11 +21,11 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
     /// <exception cref="DatabaseUnavailableException">PostgreSQL is missing or did not start.</exception>
     internal async Task<OverloadReport> RunAsync()
     {
-        if (options.Seconds <= OverloadOptions.Filling)
+        if (options.Seconds <= OverloadOptions.QueueFillSeconds)
             throw new BenchException(
-                $"--seconds must be more than {OverloadOptions.Filling}, the time allowed for the queue to fill"
+                $"--seconds must be more than {OverloadOptions.QueueFillSeconds}, the time allowed for the queue to fill"
             );
-        BenchOptions common = new()
+        BenchOptions benchOptions = new()
         {
             Pool = OverloadCase.PoolSize,
             Clients = [Clients],
@@ -33,7 +33,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
         };
         List<BenchProgram> programs = [];
         foreach (var name in options.Targets)
-            programs.Add(await Poolers.FindAsync(name, common, run.Cancellation));
+            programs.Add(await Poolers.FindAsync(name, benchOptions, run.Cancellation));
         await using var postgres = await ScratchPostgres.StartAsync(
             new()
             {
@@ -43,95 +43,104 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             },
             run.Cancellation
         );
-        using var watcher = await SimpleQueryClient.ConnectAsync(
+        using var monitorClient = await SimpleQueryClient.ConnectAsync(
             new(GetAddress(postgres, postgres.Port), postgres.User, "postgres", postgres.UserPassword, "dcp bench"),
             run.Cancellation
         );
         List<OverloadResult> results = [];
-        foreach (var kind in options.Cases.Select(name => OverloadCase.All.Single(item => item.Name == name)))
+        foreach (var overloadCase in options.Cases.Select(name => OverloadCase.All.Single(item => item.Name == name)))
         {
             foreach (var load in options.Loads)
             {
-                foreach (var program in programs.Where(item => kind.Reactors == 1 || item.Name == BenchOptions.Dcp))
+                foreach (
+                    var program in programs.Where(item => overloadCase.Reactors == 1 || item.Name == BenchOptions.Dcp)
+                )
                     results.Add(
                         await MeasureAsync(
-                            Configure(kind, program).Configure(common, postgres),
-                            kind,
+                            Configure(overloadCase, program).Configure(benchOptions, postgres),
+                            overloadCase,
                             load,
                             postgres,
-                            watcher
+                            monitorClient
                         )
                     );
             }
         }
 
-        return new OverloadReport(run.Started, run.Machine, options, OverloadCase.Capacity, results);
+        return new OverloadReport(run.Started, run.Machine, options, OverloadCase.JobsPerSecond, results);
     }
 
     private static IPEndPoint GetAddress(ScratchPostgres postgres, int port) =>
         new(IPAddress.Parse(postgres.Host), port);
 
-    private BenchProgram Configure(OverloadCase kind, BenchProgram program)
+    private BenchProgram Configure(OverloadCase overloadCase, BenchProgram program)
     {
         if (program.Name != BenchOptions.Dcp)
             return program;
         var (name, text) = program.Files[0];
-        var settings = $"reactors = {kind.Reactors}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n";
+        var settings = $"reactors = {overloadCase.Reactors}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n";
         return program with { Files = [(name, text + settings), .. program.Files.Skip(1)] };
     }
 
     private async Task<OverloadResult> MeasureAsync(
         BenchProgram program,
-        OverloadCase kind,
+        OverloadCase overloadCase,
         int load,
         ScratchPostgres postgres,
-        SimpleQueryClient watcher
+        SimpleQueryClient monitorClient
     )
     {
         var where = $"WHERE datname = '{postgres.Database}'";
-        var activity = $"SELECT count(*) FROM pg_stat_activity {where} AND backend_type = 'client backend'";
-        var before = await CountSessionsAsync();
+        var countSql = $"SELECT count(*) FROM pg_stat_activity {where} AND backend_type = 'client backend'";
+        var sessionsBefore = await CountSessionsAsync();
         OverloadJobs jobs;
-        var busiest = 0L;
-        await using (BenchProcesses programs = new())
+        var peakActive = 0L;
+        await using (BenchProcesses processes = new())
         {
-            var target = await programs.StartAsync(program, run.Cancellation);
-            await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
+            var target = await processes.StartAsync(program, run.Cancellation);
+            await using var transport = TransportFactory.Create(new TransportSettings { ReactorCount = 1 });
             KeyValuePair<string, string>[] login = [new("user", postgres.User), new("database", postgres.Database)];
-            jobs = new(transport.Reactors[0], GetAddress(postgres, target.Port), login, kind, options);
+            jobs = new(transport.Reactors[0], GetAddress(postgres, target.Port), login, overloadCase, options);
             TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
             transport.Reactors[0].Post(() => started.SetResult(jobs.RunAsync(load, run.Cancellation)));
-            var running = await started.Task;
-            while (await Task.WhenAny(running, Task.Delay(s_pollInterval, run.Time, CancellationToken.None)) != running)
-                busiest = Math.Max(busiest, await QueryNumberAsync($"{activity} AND state = 'active'"));
-            await running;
+            var jobsTask = await started.Task;
+            while (
+                await Task.WhenAny(jobsTask, Task.Delay(s_pollInterval, run.Time, CancellationToken.None)) != jobsTask
+            )
+                peakActive = Math.Max(peakActive, await QueryNumberAsync($"{countSql} AND state = 'active'"));
+            await jobsTask;
         }
 
         // Recovery is only certain if the run ends with a period without failures.
         OverloadResult result = new(
-            kind.Name,
+            overloadCase.Name,
             load,
             program.Name,
             program.Version,
             jobs.Goodput,
-            jobs.Goodput.Take(options.End).Skip(OverloadOptions.Before + OverloadOptions.Filling).Average(),
-            jobs.LastFailure > options.Length - 0.5 ? null : Math.Max(0, jobs.LastFailure - options.End),
-            await CountSessionsAsync() - before,
-            (int)busiest,
-            jobs.LagMs
+            jobs.Goodput.Take(options.End)
+                .Skip(OverloadOptions.LeadInSeconds + OverloadOptions.QueueFillSeconds)
+                .Average(),
+            jobs.LastFailureSecond > options.Length - 0.5 ? null : Math.Max(0, jobs.LastFailureSecond - options.End),
+            await CountSessionsAsync() - sessionsBefore,
+            (int)peakActive,
+            jobs.ScheduleLagP99Ms
         );
-        run.Report($"{kind.Name}, {load}x capacity: {program.Name}, goodput {result.UsefulRate:0}/s");
+        run.ReportProgress($"{overloadCase.Name}, {load}x capacity: {program.Name}, goodput {result.UsefulRate:0}/s");
         return result;
 
         // A session is only guaranteed to appear in the statistics after it has ended.
         async Task<long> CountSessionsAsync()
         {
-            while (await QueryNumberAsync(activity) > 0)
+            while (await QueryNumberAsync(countSql) > 0)
                 await Task.Delay(s_pollInterval / 4, run.Time, run.Cancellation);
             return await QueryNumberAsync($"SELECT sessions FROM pg_stat_database {where}");
         }
 
         async Task<long> QueryNumberAsync(string sql) =>
-            long.Parse((await watcher.QueryAsync(sql, run.Cancellation)).Rows[0][0]!, CultureInfo.InvariantCulture);
+            long.Parse(
+                (await monitorClient.QueryAsync(sql, run.Cancellation)).Rows[0][0]!,
+                CultureInfo.InvariantCulture
+            );
     }
 }

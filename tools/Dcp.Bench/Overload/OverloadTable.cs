@@ -17,7 +17,7 @@ internal static class OverloadTable
         console.WriteLine(report.Machine.ToString());
         console.WriteLine(string.Join(", ", report.Results.Select(result => result.Version).Distinct()));
         console.WriteLine(
-            $"Capacity: {report.Capacity:0}/s. Half capacity for {OverloadOptions.Before} s, overload for "
+            $"Capacity: {report.Capacity:0}/s. Half capacity for {OverloadOptions.LeadInSeconds} s, overload for "
                 + $"{options.Seconds} s, half capacity for {options.After} s. Attempts per job: {options.Attempts}."
         );
         Table table = new() { Border = TableBorder.Simple };

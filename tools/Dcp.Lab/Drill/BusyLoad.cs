@@ -7,9 +7,9 @@ namespace Dcp.Lab.Drill;
 /// </summary>
 internal sealed class BusyLoad : IAsyncDisposable
 {
-    private readonly List<int> _processes = [];
+    private readonly List<int> _pids = [];
 
-    internal int Count => _processes.Count;
+    internal int Count => _pids.Count;
 
     /// <summary>Starts the processes outside the lab's hosts.</summary>
     internal static async Task<BusyLoad> StartAsync(LabDirectory lab, int count)
@@ -31,7 +31,7 @@ internal sealed class BusyLoad : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         // Each process leads its own session, and those inside a host die with that host.
-        foreach (var pid in _processes)
+        foreach (var pid in _pids)
             ProcessSignal.Send(-pid, ProcessSignal.Kill);
         return ValueTask.CompletedTask;
     }
@@ -45,7 +45,7 @@ internal sealed class BusyLoad : IAsyncDisposable
         try
         {
             for (var i = 0; i < count; i++)
-                _processes.Add(
+                _pids.Add(
                     await LabProcesses.StartAsync(
                         lab,
                         $"{lab.Root}/load.log",

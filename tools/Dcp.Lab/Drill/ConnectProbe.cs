@@ -38,11 +38,11 @@ internal sealed class ConnectProbe(SimpleQuerySettings pooler, TimeProvider cloc
         TimeSpan timeout;
         lock (_gate)
             timeout = _timeout;
-        using CancellationTokenSource limit = new(timeout, clock);
+        using CancellationTokenSource timeoutSource = new(timeout, clock);
         try
         {
-            using var client = await SimpleQueryClient.ConnectAsync(pooler, limit.Token);
-            await client.QueryAsync("select 1", limit.Token);
+            using var client = await SimpleQueryClient.ConnectAsync(pooler, timeoutSource.Token);
+            await client.QueryAsync("select 1", timeoutSource.Token);
             Successes.RecordSuccess();
         }
         catch (Exception e)

@@ -7,10 +7,10 @@ internal sealed record DrillPlan
 {
     internal static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The faults to inject in rotation, until <see cref="Total"/> is reached.</summary>
+    /// <summary>The faults to inject in rotation, until <see cref="RoundCount"/> is reached.</summary>
     public required IReadOnlyList<DrillFault> Faults { get; init; }
 
-    public required int Total { get; init; }
+    public required int RoundCount { get; init; }
 
     /// <summary>The timeout for a client's connection attempt.</summary>
     public TimeSpan ConnectTimeout { get; init; } = DefaultConnectTimeout;
@@ -19,7 +19,7 @@ internal sealed record DrillPlan
     public int Port { get; init; } = LabPlan.PoolerPort;
 
     /// <summary>Number of additional processes that only use CPU time.</summary>
-    public int Load { get; init; }
+    public int BusyProcessCount { get; init; }
 
     /// <summary>Returns the requested faults, or all that the lab supports if none was requested.</summary>
     /// <exception cref="ClusterInputException">The lab does not support a requested fault.</exception>

@@ -24,11 +24,11 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     private readonly LabFaults _faults = new(hosts);
     private readonly List<DrillRound> _rounds = [];
     private TimeSpan _connectTimeout = DrillPlan.DefaultConnectTimeout;
-    private int _load;
+    private int _busyProcessCount;
 
     /// <summary>The completed rounds.</summary>
     internal DrillReport Report =>
-        new(hosts.Info.Nodes, hosts.Info.TokenMs, _load, DrillSummary.From(_rounds), _rounds);
+        new(hosts.Info.Nodes, hosts.Info.TokenMs, _busyProcessCount, DrillSummary.From(_rounds), _rounds);
 
     /// <summary>
     /// The time during which fencing is refused. It is longer than failure detection takes, so an unsafe failover would
@@ -42,12 +42,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
 
     internal async Task RunAsync(DrillPlan plan, CancellationToken cancellation)
     {
-        _load = plan.Load;
+        _busyProcessCount = plan.BusyProcessCount;
         await hosts.Database.RestoreStandbyAsync(cancellation);
         await using var probe = await ProbeClient.StartAsync(hosts, plan.Port);
-        await using var busy = await BusyLoad.StartAsync(hosts.Lab, plan.Load);
+        await using var busy = await BusyLoad.StartAsync(hosts.Lab, plan.BusyProcessCount);
         _connectTimeout = plan.ConnectTimeout;
-        for (var i = 0; i < plan.Total; i++)
+        for (var i = 0; i < plan.RoundCount; i++)
         {
             var round = await RunRoundAsync(probe, plan.Faults[i % plan.Faults.Count], cancellation);
             log(
@@ -70,13 +70,13 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         await probe.BeginAsync(_connectTimeout, timeout);
         await WaitForSuccessAsync(probe, cancellation);
         await WaitForCommitAsync(probe, cancellation);
-        var fencedBefore = FenceEvent.Read(hosts.Lab).Count;
+        var fencingCountBefore = FenceEvent.Read(hosts.Lab).Count;
         await probe.BeginAsync(_connectTimeout, timeout);
         List<string> violations = [];
         List<string> failures = [];
         bool isServed;
         bool hasCommitted;
-        ProbeReport observed;
+        ProbeReport outageReport;
 
         // A lab node boots in a second and then resets its old connections, which would release their locks too early.
         using (CreateFlag(hosts.Lab.DelayBootFile))
@@ -87,7 +87,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                 await TryStepAsync(() => InjectAsync(fault, host, cancellation), failures);
             isServed = await TryStepAsync(() => WaitForSuccessAsync(probe, cancellation), failures);
             hasCommitted = isServed && await TryStepAsync(() => WaitForCommitAsync(probe, cancellation), failures);
-            observed = await probe.ReportAsync();
+            outageReport = await probe.ReportAsync();
         }
 
         if (!hasCommitted)
@@ -99,22 +99,22 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             (isServed && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures))
             || await TryStepAsync(() => RepairAsync(host, cancellation), failures);
 
-        var end = await probe.CountAsync(hosts.Database);
+        var finalReport = await probe.ReportLostRowsAsync(hosts.Database);
         IReadOnlyList<FenceEvent> fencings =
         [
-            .. FenceEvent.Read(hosts.Lab).Skip(fencedBefore).Where(fencing => fencing.Done),
+            .. FenceEvent.Read(hosts.Lab).Skip(fencingCountBefore).Where(fencing => fencing.WasExecuted),
         ];
-        CheckGuarantees(fault, host, observed, end, fencings, violations);
+        CheckGuarantees(fault, host, outageReport, finalReport, fencings, violations);
         return new DrillRound
         {
             Fault = DrillFaultNames.GetName(fault),
             Host = target.Name,
-            OutageMs = observed.LongestGapMs,
-            StallMs = observed.LongestStallMs,
-            Committed = end.Committed,
-            Errors = end.Errors,
-            RowsLost = end.RowsLost,
-            DoubleAnswers = end.DoubleAnswers,
+            OutageMs = outageReport.LongestGapMs,
+            StallMs = outageReport.LongestStallMs,
+            Committed = finalReport.Committed,
+            Errors = finalReport.Errors,
+            RowsLost = finalReport.RowsLost,
+            DoubleAnswers = finalReport.DoubleAnswers,
             Fencings = fencings.Count,
             // List causes before their consequences.
             Violations = [.. violations, .. failures],
@@ -229,43 +229,43 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     private static void CheckGuarantees(
         DrillFault fault,
         LabHost host,
-        ProbeReport observed,
-        ProbeReport end,
+        ProbeReport outageReport,
+        ProbeReport finalReport,
         IReadOnlyList<FenceEvent> fencings,
         List<string> violations
     )
     {
-        if (end.RowsLost is not 0)
+        if (finalReport.RowsLost is not 0)
             violations.Add(
-                end.RowsLost is { } lost
+                finalReport.RowsLost is { } lost
                     ? $"{lost} committed rows were lost"
                     : "could not query the database for the committed rows"
             );
-        if (end.DoubleAnswers > 0)
-            violations.Add($"two hosts replied to the same ARP request for the VIP {end.DoubleAnswers} times");
-        if (end.Committed == 0)
+        if (finalReport.DoubleAnswers > 0)
+            violations.Add($"two hosts replied to the same ARP request for the VIP {finalReport.DoubleAnswers} times");
+        if (finalReport.Committed == 0)
             violations.Add("no transaction was committed");
         foreach (var fencing in fencings.Where(fencing => fencing.Host != host.Name))
             violations.Add($"healthy host {fencing.Host} was fenced");
         if (fault is DrillFault.HostKilled or DrillFault.HostFrozen or DrillFault.LinkCut or DrillFault.FencingRefused)
         {
-            var first = fencings.FirstOrDefault(fencing => fencing.Host == host.Name);
-            if (first is null)
+            var firstFencing = fencings.FirstOrDefault(fencing => fencing.Host == host.Name);
+            if (firstFencing is null)
                 violations.Add(
-                    observed.TakenOverAt != 0
+                    outageReport.TakenOverAt != 0
                         ? $"the VIP failed over although {host.Name} was not powered off: the fence agent falsely "
                             + "reported success"
                         : $"{host.Name} was not fenced: the fence agent fails, so the VIP cannot fail over"
                 );
-            else if (observed.TakenOverAt != 0 && observed.TakenOverAt < first.At)
+            else if (outageReport.TakenOverAt != 0 && outageReport.TakenOverAt < firstFencing.At)
                 violations.Add("the VIP failed over before the host was fenced");
         }
         else
         {
             if (fencings.Any(fencing => fencing.Host == host.Name))
                 violations.Add($"{host.Name} was fenced unnecessarily");
-            if (IsPlanned(fault) && end.Errors.Aborted > 0)
-                violations.Add($"{end.Errors.Aborted} transactions failed during a switchover");
+            if (IsPlanned(fault) && finalReport.Errors.Aborted > 0)
+                violations.Add($"{finalReport.Errors.Aborted} transactions failed during a switchover");
         }
     }
 
@@ -291,7 +291,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     /// </summary>
     private async Task WaitForSuccessAsync(ProbeClient probe, CancellationToken cancellation)
     {
-        var steady = MaxSuccessAge * 2;
+        var steadyPeriod = MaxSuccessAge * 2;
         var startedAt = clock.GetTimestamp();
         for (var since = startedAt; ; )
         {
@@ -302,7 +302,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             // Use the report's timestamp, because an outage may have begun since then.
             if (!isRecent)
                 since = report.Now;
-            else if (clock.GetElapsedTime(since, report.Now) >= steady)
+            else if (clock.GetElapsedTime(since, report.Now) >= steadyPeriod)
                 return;
             if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
                 throw new ClusterException(

@@ -15,7 +15,7 @@ internal sealed class LineRpcClient(
 )
 {
     private int _pendingLines = greetingLines;
-    private Task<string?>? _next;
+    private Task<string?>? _pendingRead;
 
     /// <exception cref="ClusterException">The request timed out. A late response is not mistaken for the response to
     /// the next request.</exception>
@@ -28,10 +28,10 @@ internal sealed class LineRpcClient(
             _pendingLines++;
             while (true)
             {
-                _next ??= responses.ReadLineAsync(CancellationToken.None).AsTask();
-                var response = await _next.WaitAsync(timeout, clock)
+                _pendingRead ??= responses.ReadLineAsync(CancellationToken.None).AsTask();
+                var response = await _pendingRead.WaitAsync(timeout, clock)
                     ?? throw new ClusterException("the drill's client process exited");
-                _next = null;
+                _pendingRead = null;
                 if (--_pendingLines == 0)
                     return response;
             }

@@ -59,7 +59,8 @@ internal sealed class ProbeClient : IAsyncDisposable
     internal Task<ProbeReport> ReportAsync() => RequestAsync("report");
 
     /// <summary>Returns a report that includes the number of lost rows.</summary>
-    internal Task<ProbeReport> CountAsync(LabDatabase database) => RequestAsync($"count {database.PrimaryAddress}");
+    internal Task<ProbeReport> ReportLostRowsAsync(LabDatabase database) =>
+        RequestAsync($"count {database.PrimaryAddress}");
 
     public async ValueTask DisposeAsync()
     {

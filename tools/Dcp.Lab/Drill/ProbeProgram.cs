@@ -13,45 +13,45 @@ namespace Dcp.Lab.Drill;
 /// <param name="port">The port of the VIP that the clients connect to.</param>
 internal sealed class ProbeProgram(int port, TextReader input, TextWriter output, TimeProvider clock)
 {
-    private readonly ConnectProbe _connects = new(CreateSettings(LabPlan.Vip, port), clock);
-    private readonly TransactionProbe _transactions = new(CreateSettings(LabPlan.Vip, port), clock);
+    private readonly ConnectProbe _connectProbe = new(CreateSettings(LabPlan.Vip, port), clock);
+    private readonly TransactionProbe _transactionProbe = new(CreateSettings(LabPlan.Vip, port), clock);
     private readonly VipMonitor _vipMonitor = new(clock);
 
     internal async Task RunAsync(string primary)
     {
-        using CancellationTokenSource end = new();
-        await _transactions.PrepareAsync(CreateDatabaseSettings(primary), end.Token);
-        Task[] work =
+        using CancellationTokenSource stop = new();
+        await _transactionProbe.PrepareAsync(CreateDatabaseSettings(primary), stop.Token);
+        Task[] probeTasks =
         [
-            _connects.RunAsync(end.Token),
-            _transactions.RunAsync(end.Token),
-            _vipMonitor.RunAsync(end.Token),
+            _connectProbe.RunAsync(stop.Token),
+            _transactionProbe.RunAsync(stop.Token),
+            _vipMonitor.RunAsync(stop.Token),
         ];
         await output.WriteLineAsync("ready");
         await output.FlushAsync();
         while (await input.ReadLineAsync() is { } line)
         {
-            if (work.FirstOrDefault(task => task.IsFaulted) is { } failed)
+            if (probeTasks.FirstOrDefault(task => task.IsFaulted) is { } failed)
                 await failed;
             if (line.Split(' ') is ["begin", var connectTimeout, var transactionTimeout])
                 Begin(ParseMilliseconds(connectTimeout), ParseMilliseconds(transactionTimeout));
-            var lost = line.Split(' ') is ["count", var address]
-                ? await _transactions.CountLostAsync(CreateDatabaseSettings(address), end.Token)
+            var lostRows = line.Split(' ') is ["count", var address]
+                ? await _transactionProbe.CountLostAsync(CreateDatabaseSettings(address), stop.Token)
                 : null;
             await output.WriteLineAsync(
-                JsonSerializer.Serialize(CreateReport(lost), ProbeReportJson.Default.ProbeReport)
+                JsonSerializer.Serialize(CreateReport(lostRows), ProbeReportJson.Default.ProbeReport)
             );
             await output.FlushAsync();
         }
 
-        await end.CancelAsync();
-        await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await stop.CancelAsync();
+        await Task.WhenAll(probeTasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Begin(TimeSpan connectTimeout, TimeSpan transactionTimeout)
     {
-        _connects.Begin(connectTimeout);
-        _transactions.Begin(transactionTimeout);
+        _connectProbe.Begin(connectTimeout);
+        _transactionProbe.Begin(transactionTimeout);
         _vipMonitor.Begin();
     }
 
@@ -64,19 +64,19 @@ internal sealed class ProbeProgram(int port, TextReader input, TextWriter output
     private static TimeSpan ParseMilliseconds(string text) =>
         TimeSpan.FromMilliseconds(int.Parse(text, CultureInfo.InvariantCulture));
 
-    private ProbeReport CreateReport(int? lost) =>
+    private ProbeReport CreateReport(int? lostRows) =>
         new()
         {
             Now = clock.GetTimestamp(),
-            LastSuccess = _connects.Successes.LastSuccess,
-            LongestGapMs = _connects.Successes.MaxGap.TotalMilliseconds,
+            LastSuccess = _connectProbe.Successes.LastSuccess,
+            LongestGapMs = _connectProbe.Successes.MaxGap.TotalMilliseconds,
             TakenOverAt = _vipMonitor.TakenOverAt,
             DoubleAnswers = _vipMonitor.DuplicateReplies,
-            Committed = _transactions.Committed,
-            LastCommit = _transactions.Commits.LastSuccess,
-            LongestStallMs = _transactions.Commits.MaxGap.TotalMilliseconds,
-            Errors = _transactions.Errors,
-            RowsLost = lost,
-            LastError = _connects.LastError ?? _transactions.LastError,
+            Committed = _transactionProbe.CommittedCount,
+            LastCommit = _transactionProbe.Commits.LastSuccess,
+            LongestStallMs = _transactionProbe.Commits.MaxGap.TotalMilliseconds,
+            Errors = _transactionProbe.Errors,
+            RowsLost = lostRows,
+            LastError = _connectProbe.LastError ?? _transactionProbe.LastError,
         };
 }

@@ -15,55 +15,55 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
     private static readonly TimeSpan s_logInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs the soak test. If it is interrupted, the report covers the time until then.</summary>
-    internal async Task<SoakReport> RunAsync(TimeSpan length, CancellationToken cancellation)
+    internal async Task<SoakReport> RunAsync(TimeSpan duration, CancellationToken cancellation)
     {
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
         var holder = hosts.GetVipHolders()[0].Name;
-        var fencedBefore = FenceEvent.Read(hosts.Lab).Count;
+        var fencingCountBefore = FenceEvent.Read(hosts.Lab).Count;
         await using var probe = await ProbeClient.StartAsync(hosts);
         await probe.BeginAsync(s_clientTimeout, s_clientTimeout);
         var moves = 0;
-        int burners;
+        int busyProcessCount;
         TimeSpan elapsed;
         await using (var busy = await BusyLoad.StartInHostsAsync(hosts))
         {
-            burners = busy.Count;
+            busyProcessCount = busy.Count;
             var loggedAt = clock.GetTimestamp();
             var startedAt = loggedAt;
-            while ((elapsed = clock.GetElapsedTime(startedAt)) < length && !cancellation.IsCancellationRequested)
+            while ((elapsed = clock.GetElapsedTime(startedAt)) < duration && !cancellation.IsCancellationRequested)
             {
                 await Task.Delay(s_pollInterval, clock, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (hosts.GetVipHolders() is [var now] && now.Name != holder)
+                if (hosts.GetVipHolders() is [var currentHolder] && currentHolder.Name != holder)
                 {
                     moves++;
-                    holder = now.Name;
+                    holder = currentHolder.Name;
                 }
 
                 if (clock.GetElapsedTime(loggedAt) < s_logInterval)
                     continue;
                 loggedAt = clock.GetTimestamp();
                 log(
-                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencedBefore).Count} fencing actions, {moves} moves"
+                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencingCountBefore).Count} fencing actions, {moves} moves"
                 );
             }
         }
 
         var problem = await FindProblemAsync(cancellation);
-        var end = await probe.CountAsync(hosts.Database);
+        var finalReport = await probe.ReportLostRowsAsync(hosts.Database);
         return new SoakReport
         {
             Nodes = hosts.Nodes.Count,
             TokenMs = hosts.Info.TokenMs,
-            Minutes = Math.Min(elapsed.TotalMinutes, length.TotalMinutes),
-            Burners = burners,
+            Minutes = Math.Min(elapsed.TotalMinutes, duration.TotalMinutes),
+            Burners = busyProcessCount,
             Cores = Environment.ProcessorCount,
-            Fenced = [.. ReadFencings(fencedBefore).Select(fencing => fencing.Host)],
+            Fenced = [.. ReadFencings(fencingCountBefore).Select(fencing => fencing.Host)],
             Moves = moves,
-            LongestGapMs = end.LongestGapMs,
-            Committed = end.Committed,
-            TransactionsFailed = end.Errors.Requests,
-            RowsLost = end.RowsLost,
+            LongestGapMs = finalReport.LongestGapMs,
+            Committed = finalReport.Committed,
+            TransactionsFailed = finalReport.Errors.Requests,
+            RowsLost = finalReport.RowsLost,
             Trouble = problem,
         };
     }
@@ -86,5 +86,5 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
         }
     }
 
-    private List<FenceEvent> ReadFencings(int before) => [.. FenceEvent.Read(hosts.Lab).Skip(before)];
+    private List<FenceEvent> ReadFencings(int skipCount) => [.. FenceEvent.Read(hosts.Lab).Skip(skipCount)];
 }

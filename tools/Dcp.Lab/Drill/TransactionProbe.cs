@@ -22,7 +22,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly List<long> _confirmed = [];
+    private readonly List<long> _committedIds = [];
 
     // Each run uses its own range of IDs and its own counter, so that it never waits for the locks of an earlier run.
     private readonly long _firstId = clock.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
@@ -44,12 +44,12 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
 
     internal string? LastError { get; private set; }
 
-    internal int Committed
+    internal int CommittedCount
     {
         get
         {
             lock (_gate)
-                return _confirmed.Count;
+                return _committedIds.Count;
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
         lock (_gate)
         {
             _timeout = timeout;
-            _confirmed.Clear();
+            _committedIds.Clear();
             _errors = default;
             Commits.Reset();
             LastError = null;
@@ -87,17 +87,17 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
     /// <summary>Counts committed rows that are missing from the database; null if it cannot be queried.</summary>
     internal async Task<int?> CountLostAsync(SimpleQuerySettings database, CancellationToken cancellation)
     {
-        long[] confirmed;
+        long[] committedIds;
         lock (_gate)
-            confirmed = [.. _confirmed];
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(s_countTimeout);
+            committedIds = [.. _committedIds];
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeoutSource.CancelAfter(s_countTimeout);
         try
         {
-            using var client = await SimpleQueryClient.ConnectAsync(database, limit.Token);
-            var result = await client.QueryAsync($"select id from drill where id > {_firstId}", limit.Token);
+            using var client = await SimpleQueryClient.ConnectAsync(database, timeoutSource.Token);
+            var result = await client.QueryAsync($"select id from drill where id > {_firstId}", timeoutSource.Token);
             HashSet<long> storedIds = [.. result.Rows.Select(row => long.Parse(row[0]!, CultureInfo.InvariantCulture))];
-            return confirmed.Count(id => !storedIds.Contains(id));
+            return committedIds.Count(id => !storedIds.Contains(id));
         }
         catch (Exception e) when (IsFailure(e) && !cancellation.IsCancellationRequested)
         {
@@ -125,10 +125,10 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
 
     private async Task<SimpleQueryClient?> ConnectAsync()
     {
-        using CancellationTokenSource limit = new(s_connectTimeout, clock);
+        using CancellationTokenSource timeoutSource = new(s_connectTimeout, clock);
         try
         {
-            return await SimpleQueryClient.ConnectAsync(pooler, limit.Token);
+            return await SimpleQueryClient.ConnectAsync(pooler, timeoutSource.Token);
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -143,20 +143,20 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
         TimeSpan timeout;
         lock (_gate)
             timeout = _timeout;
-        using CancellationTokenSource limit = new(timeout, clock);
+        using CancellationTokenSource timeoutSource = new(timeout, clock);
         var id = _firstId + Interlocked.Increment(ref _nextId);
         ClientErrors step = new(Begin: 1);
         try
         {
-            await client.QueryAsync("begin", limit.Token);
+            await client.QueryAsync("begin", timeoutSource.Token);
             step = new(Statement: 1);
-            await client.QueryAsync($"update drill_counter set n = n + 1 where id = {_firstId}", limit.Token);
+            await client.QueryAsync($"update drill_counter set n = n + 1 where id = {_firstId}", timeoutSource.Token);
             await Task.Delay(s_lockTime, clock, CancellationToken.None);
-            await client.QueryAsync($"insert into drill values ({id})", limit.Token);
+            await client.QueryAsync($"insert into drill values ({id})", timeoutSource.Token);
             step = new(Commit: 1);
-            await client.QueryAsync("commit", limit.Token);
+            await client.QueryAsync("commit", timeoutSource.Token);
             lock (_gate)
-                _confirmed.Add(id);
+                _committedIds.Add(id);
             Commits.RecordSuccess();
             return true;
         }

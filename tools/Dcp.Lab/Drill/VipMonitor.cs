@@ -10,8 +10,8 @@ internal sealed class VipMonitor(TimeProvider clock)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
 
-    private volatile string? _holder;
-    private string? _holderAtBegin;
+    private volatile string? _holderMac;
+    private string? _initialMac;
     private long _takenOverAt;
     private int _duplicateReplies;
 
@@ -21,7 +21,7 @@ internal sealed class VipMonitor(TimeProvider clock)
 
     internal void Begin()
     {
-        _holderAtBegin = _holder;
+        _initialMac = _holderMac;
         Volatile.Write(ref _takenOverAt, 0);
         Volatile.Write(ref _duplicateReplies, 0);
     }
@@ -37,8 +37,8 @@ internal sealed class VipMonitor(TimeProvider clock)
                 Interlocked.Increment(ref _duplicateReplies);
             foreach (var reply in replies)
             {
-                _holder = reply;
-                if (_holderAtBegin is { } before && reply != before && TakenOverAt == 0)
+                _holderMac = reply;
+                if (_initialMac is { } before && reply != before && TakenOverAt == 0)
                     Volatile.Write(ref _takenOverAt, clock.GetTimestamp());
             }
 

@@ -7,7 +7,7 @@ namespace Dcp.Tools.Bench;
 
 /// <summary>
 /// <c>dcp bench balancer</c>: compares dcp with the distribution's HAProxy, and with HAProxy in front of two
-/// PgBouncerSettings.
+/// PgBouncers.
 /// </summary>
 internal static class BenchBalancerCommand
 {
@@ -23,7 +23,7 @@ internal static class BenchBalancerCommand
                 Clients = v,
             }
         );
-        var parts = BalancerOptions.All;
+        var parts = BalancerOptions.AllParts;
         verb.AddChoices("--parts", parts, parts, "What to measure", (o, v) => o with { Parts = v });
         verb.AddNumber("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
         verb.AddNumber("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });

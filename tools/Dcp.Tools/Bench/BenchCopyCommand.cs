@@ -22,11 +22,11 @@ internal static class BenchCopyCommand
         return verb.Create(
             async (options, run) => await new CopyRunner(options, run).RunAsync(),
             BenchJson.Default.CopyReport,
-            Show
+            PrintReport
         );
     }
 
-    private static int Show(CopyReport report)
+    private static int PrintReport(CopyReport report)
     {
         Console.WriteLine(report.Machine);
         Console.WriteLine(
@@ -35,12 +35,12 @@ internal static class BenchCopyCommand
         foreach (var series in report.Series)
         {
             var samples = series.Samples;
-            var pooler = samples[0].CpuMicroseconds is null
+            var poolerCostText = samples[0].CpuMicroseconds is null
                 ? ""
                 : $", CPU {Spread.From(samples, sample => sample.CpuMicroseconds!.Value).Format("0")} µs per MB"
                     + $", memory rose by {Spread.From(samples, sample => sample.PeakBytes!.Value / 1e6).Format("0.0")} MB";
             Console.WriteLine(
-                $"{series.Direction}: {series.Version}: {Spread.From(samples, sample => sample.MegabytesPerSecond).Format("0")} MB/s{pooler}"
+                $"{series.Direction}: {series.Version}: {Spread.From(samples, sample => sample.MegabytesPerSecond).Format("0")} MB/s{poolerCostText}"
             );
         }
 
@@ -48,10 +48,10 @@ internal static class BenchCopyCommand
         {
             var dcp = direction.First(series => series.Target == BenchOptions.Dcp);
             var pgbouncer = direction.First(series => series.Target == BenchOptions.PgBouncer);
-            (CopySample Own, CopySample Other)[] pairs = [.. dcp.Samples.Zip(pgbouncer.Samples)];
+            (CopySample Dcp, CopySample PgBouncer)[] pairs = [.. dcp.Samples.Zip(pgbouncer.Samples)];
             Console.WriteLine(
-                $"dcp / pgbouncer, {direction.Key}: CPU {Spread.From(pairs, pair => pair.Own.CpuMicroseconds!.Value / pair.Other.CpuMicroseconds!.Value).Format("0.00")}, "
-                    + $"throughput {Spread.From(pairs, pair => pair.Own.MegabytesPerSecond / pair.Other.MegabytesPerSecond).Format("0.00")}"
+                $"dcp / pgbouncer, {direction.Key}: CPU {Spread.From(pairs, pair => pair.Dcp.CpuMicroseconds!.Value / pair.PgBouncer.CpuMicroseconds!.Value).Format("0.00")}, "
+                    + $"throughput {Spread.From(pairs, pair => pair.Dcp.MegabytesPerSecond / pair.PgBouncer.MegabytesPerSecond).Format("0.00")}"
             );
         }
 

@@ -32,14 +32,14 @@ internal static class BenchCoresCommand
                 + "or prepared (Bind, Execute, Sync of a named statement).",
             (o, v) => o with { Mode = v }
         );
-        verb.AddNumber("--pool-size", 16, "Server connections in the pool.", (o, v) => o with { Pool = v });
+        verb.AddNumber("--pool-size", 16, "Server connections in the pool.", (o, v) => o with { PoolSize = v });
         verb.AddNumber("--rounds", 7, "Runs per series, in alternating order.", (o, v) => o with { Rounds = v });
         verb.AddNumber("--seconds", 2, "Duration of each run.", (o, v) => o with { Seconds = v });
-        verb.AddFlag("--pin", "Pin each event loop to one CPU.", o => o with { Pinned = true });
+        verb.AddFlag("--pin", "Pin each event loop to one CPU.", o => o with { PinsReactors = true });
         verb.AddFlag("--lock", "Also measure how long the pool's lock is held. This adds some overhead.", o =>
             o with
             {
-                Metered = true,
+                MetersLock = true,
             }
         );
         verb.Add(
@@ -50,27 +50,27 @@ internal static class BenchCoresCommand
                     + "predict scaling to 64 cores.",
                 HelpName = "US",
             },
-            (o, v) => o with { Transaction = v }
+            (o, v) => o with { TransactionMicroseconds = v }
         );
         verb.AddNumber(
             "--transactions",
             null,
             "Only run N transactions on one event loop, to count instructions with valgrind --tool=cachegrind.",
-            (o, v) => o with { Transactions = v }
+            (o, v) => o with { FixedTransactionCount = v }
         );
-        return verb.Create(MeasureAsync, BenchJson.Default.CoresReport, Show);
+        return verb.Create(MeasureAsync, BenchJson.Default.CoresReport, PrintReport);
     }
 
     private static async Task<CoresReport?> MeasureAsync(CoresOptions options, BenchRun run)
     {
-        if (options.Transactions is not { } transactions)
+        if (options.FixedTransactionCount is not { } transactions)
             return await new CoresRunner(options, run).RunAsync();
         await CoresRunner.RunFixedCountAsync(options, transactions, run.Cancellation);
         Console.WriteLine($"{transactions} transactions");
         return null;
     }
 
-    private static int Show(CoresReport report)
+    private static int PrintReport(CoresReport report)
     {
         Console.WriteLine(report.Machine);
         Console.WriteLine(
@@ -78,13 +78,13 @@ internal static class BenchCoresCommand
         );
         foreach (var group in report.Series.GroupBy(series => series.Clients))
         {
-            var first = group.First();
+            var baseline = group.First();
             foreach (var series in group)
             {
                 Console.WriteLine(
                     $"{series.Clients} clients, {series.Reactors} event loop{(series.Reactors == 1 ? "" : "s")}: "
                         + $"{Summarize(series, sample => sample.PerSecond).Format("0")} tx/s, "
-                        + $"{Summarize(series, Cost).Format("0.000")} us of CPU each, "
+                        + $"{Summarize(series, CpuMicroseconds).Format("0.000")} us of CPU each, "
                         + $"{Summarize(series, sample => sample.BusyCores).Format("0.00")} cores used, "
                         + $"{Summarize(series, sample => sample.Moves).Format("0.000")} migrations and "
                         + $"{Summarize(series, sample => sample.Allocated).Format("0.0")} bytes per transaction"
@@ -100,44 +100,46 @@ internal static class BenchCoresCommand
                     );
                 }
 
-                if (series == first)
+                if (series == baseline)
                     continue;
-                var wall = Spread.From(
-                    series.Samples.Zip(first.Samples, (more, one) => more.PerSecond / one.PerSecond)
+                var wallSpeedup = Spread.From(
+                    series.Samples.Zip(baseline.Samples, (sample, baselineSample) =>
+                        sample.PerSecond / baselineSample.PerSecond
+                    )
                 );
-                var work = Spread.From(
-                    series.Samples.Zip(first.Samples, (more, one) =>
-                        more.PerCpuSecond / one.PerCpuSecond * series.Reactors / first.Reactors
+                var cpuSpeedup = Spread.From(
+                    series.Samples.Zip(baseline.Samples, (sample, baselineSample) =>
+                        sample.PerCpuSecond / baselineSample.PerCpuSecond * series.Reactors / baseline.Reactors
                     )
                 );
                 Console.WriteLine(
-                    $"  {series.Reactors} vs. {first.Reactors}: throughput {wall.Format("0.00")}; with one core per "
-                        + $"event loop {work.Format("0.00")}"
+                    $"  {series.Reactors} vs. {baseline.Reactors}: throughput {wallSpeedup.Format("0.00")}; with one core per "
+                        + $"event loop {cpuSpeedup.Format("0.00")}"
                 );
-                if (report.Metered && first.Reactors == 1 && series.Reactors == 2)
-                    PrintModel(first, series, report.Transaction);
+                if (report.Metered && baseline.Reactors == 1 && series.Reactors == 2)
+                    PrintModel(baseline, series, report.TransactionMicroseconds);
             }
         }
 
         return ExitCode.Success;
     }
 
-    private static void PrintModel(CoresSeries oneReactor, CoresSeries twoReactors, double? transaction)
+    private static void PrintModel(CoresSeries oneReactor, CoresSeries twoReactors, double? transactionCost)
     {
-        var work = Summarize(oneReactor, Cost).Median;
-        var hold = Summarize(twoReactors, sample => sample.Holds * sample.HoldMean / 1e3).Median;
-        var shared = Math.Max(0, Summarize(twoReactors, Cost).Median - work);
-        foreach (var totalCost in (double[])[work, .. transaction is { } cost ? [cost] : Array.Empty<double>()])
+        var workTime = Summarize(oneReactor, CpuMicroseconds).Median;
+        var holdTime = Summarize(twoReactors, sample => sample.Holds * sample.HoldMean / 1e3).Median;
+        var sharingCost = Math.Max(0, Summarize(twoReactors, CpuMicroseconds).Median - workTime);
+        foreach (var totalCost in (double[])[workTime, .. transactionCost is { } cost ? [cost] : Array.Empty<double>()])
         {
-            CoresModel model = new(totalCost, shared, hold);
+            CoresModel model = new(totalCost, sharingCost, holdTime);
             Console.WriteLine(
-                $"  model for {totalCost:0.00} us per transaction ({hold:0.000} us locked, {shared:0.000} us extra if "
+                $"  model for {totalCost:0.00} us per transaction ({holdTime:0.000} us locked, {sharingCost:0.000} us extra if "
                     + $"shared): {string.Join(", ", s_modelledReactors.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
             );
         }
     }
 
-    private static double Cost(CoresSample sample) => 1e6 / sample.PerCpuSecond;
+    private static double CpuMicroseconds(CoresSample sample) => 1e6 / sample.PerCpuSecond;
 
     private static Spread Summarize(CoresSeries series, Func<CoresSample, double> selector) =>
         Spread.From(series.Samples.Select(selector));

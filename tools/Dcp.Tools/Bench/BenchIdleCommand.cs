@@ -22,11 +22,11 @@ internal static class BenchIdleCommand
         return verb.Create(
             async (options, run) => await new IdleRunner(options, run).RunAsync(),
             BenchJson.Default.IdleReport,
-            Show
+            PrintReport
         );
     }
 
-    private static int Show(IdleReport report)
+    private static int PrintReport(IdleReport report)
     {
         Console.WriteLine(report.Machine);
         Console.WriteLine(

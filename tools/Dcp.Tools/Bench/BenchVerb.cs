@@ -16,27 +16,32 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
     where TOptions : new()
 {
     /// <summary>Adds an option that takes a positive integer.</summary>
-    /// <param name="value">The default; null for none.</param>
-    internal void AddNumber(string name, int? value, string description, Func<TOptions, int, TOptions> set)
+    /// <param name="defaultValue">The default; null for none.</param>
+    internal void AddNumber(string name, int? defaultValue, string description, Func<TOptions, int, TOptions> set)
     {
         Option<int?> option = new(name) { Description = description };
-        if (value is null)
+        if (defaultValue is null)
             option.HelpName = "N";
         else
-            option.DefaultValueFactory = _ => value;
+            option.DefaultValueFactory = _ => defaultValue;
         option.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<int?>() < 1)
                 result.AddError($"{name} must be at least 1");
         });
-        Add(option, (options, given) => set(options, given!.Value));
+        Add(option, (options, parsedValue) => set(options, parsedValue!.Value));
     }
 
     /// <summary>Adds an option that takes comma-separated positive integers.</summary>
-    internal void AddNumbers(string name, int[] value, string description, Func<TOptions, int[], TOptions> set) =>
+    internal void AddNumbers(
+        string name,
+        int[] defaultValue,
+        string description,
+        Func<TOptions, int[], TOptions> set
+    ) =>
         AddList(
             new Option<int[]>(name) { Description = description, HelpName = "N,N" },
-            value,
+            defaultValue,
             "positive integers",
             word =>
                 int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
@@ -56,15 +61,15 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
     /// <summary>Adds an option that takes a comma-separated list of choices.</summary>
     internal void AddChoices(
         string name,
-        string[] value,
+        string[] defaultValue,
         string[] choices,
         string description,
         Func<TOptions, string[], TOptions> set
     )
     {
-        var all = string.Join(", ", choices);
-        Option<string[]> option = new(name) { Description = $"{description}: any of {all}", HelpName = "X,X" };
-        AddList(option, value, all, word => choices.Contains(word) ? [word] : [], set);
+        var choicesText = string.Join(", ", choices);
+        Option<string[]> option = new(name) { Description = $"{description}: any of {choicesText}", HelpName = "X,X" };
+        AddList(option, defaultValue, choicesText, word => choices.Contains(word) ? [word] : [], set);
     }
 
     /// <summary>Creates the command, which runs the benchmark and prints its report.</summary>
@@ -72,15 +77,15 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
     /// <param name="print">Prints the report and returns the exit code.</param>
     internal Command Create<TReport>(
         Func<TOptions, BenchRun, Task<TReport?>> measureAsync,
-        JsonTypeInfo<TReport> json,
+        JsonTypeInfo<TReport> typeInfo,
         Func<TReport, int> print
     )
         where TReport : class
     {
         Command command = new(name, description);
         AddTo(command);
-        ReportFileOption file = new();
-        command.Options.Add(file);
+        ReportFileOption fileOption = new();
+        command.Options.Add(fileOption);
         return command.WithAction(
             async (parsed, interruption) =>
             {
@@ -91,7 +96,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
                 if (await measureAsync(Read(parsed, new TOptions()), run) is not { } report)
                     return ExitCode.Success;
                 var code = print(report);
-                await file.WriteAsync(parsed, report, json);
+                await fileOption.WriteAsync(parsed, report, typeInfo);
                 return code;
             }
         );
@@ -101,13 +106,13 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
     /// <param name="parse">Returns an empty array for an invalid value.</param>
     private void AddList<T>(
         Option<T[]> option,
-        T[] value,
+        T[] defaultValue,
         string expected,
         Func<string, T[]> parse,
         Func<TOptions, T[], TOptions> set
     )
     {
-        option.Description += $" (default {string.Join(',', value)}).";
+        option.Description += $" (default {string.Join(',', defaultValue)}).";
         option.CustomParser = result =>
         {
             List<T> values = [];
@@ -124,6 +129,6 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         };
 
         // The value of a missing option is an empty array.
-        Add(option, (options, given) => set(options, given is [_, ..] ? given : value));
+        Add(option, (options, parsedValue) => set(options, parsedValue is [_, ..] ? parsedValue : defaultValue));
     }
 }

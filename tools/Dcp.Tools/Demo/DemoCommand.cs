@@ -13,7 +13,7 @@ internal static class DemoCommand
 {
     public static Command Create()
     {
-        DemoSizeOptions size = new();
+        DemoSizeOptions sizeOptions = new();
         Option<string?> database = new("--database")
         {
             Description =
@@ -38,14 +38,14 @@ internal static class DemoCommand
             binary,
             output,
         };
-        size.AddTo(command);
+        sizeOptions.AddTo(command);
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var options = size.Read(parsed, parsed.GetRequiredValue(output)) with
+                var options = sizeOptions.Read(parsed, parsed.GetRequiredValue(output)) with
                 {
                     Database = parsed.GetValue(database),
-                    Binary = parsed.GetValue(binary),
+                    CockroachPath = parsed.GetValue(binary),
                 };
                 return RunAsync(options, interruption.Token);
             }
@@ -65,8 +65,8 @@ internal static class DemoCommand
             runs = await new DemoProgram(options, display, TimeProvider.System).RunAsync(cancellation)
         );
         await Console.Out.WriteLineAsync($"\n{DemoSummary.Format(runs, TextWidth.GetOutputWidth())}\n");
-        var report = directory.Write(runs);
-        await Console.Out.WriteLineAsync($"Results and report: {report}");
+        var reportPath = directory.Write(runs);
+        await Console.Out.WriteLineAsync($"Results and report: {reportPath}");
         var failure = runs.Select(run => run.Partial ?? DescribeFailure(run))
             .FirstOrDefault(message => message is not null);
         return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);

@@ -13,7 +13,7 @@ internal sealed class DemoSizeOptions
     private readonly Option<int?> _connections = CreateCountOption("--connections", "Client connections", s =>
         s.Connections
     );
-    private readonly Option<int?> _pool = new("--pool-size")
+    private readonly Option<int?> _poolSize = new("--pool-size")
     {
         Description = "Server connections in dcp's pool [default: 4 per core].",
         HelpName = "n",
@@ -34,16 +34,29 @@ internal sealed class DemoSizeOptions
     private readonly Option<string> _steps = new("--steps")
     {
         Description =
-            $"Client counts for the throughput and latency curves{DescribeDefault(s => string.Join(',', s.Steps))}.",
+            $"Client counts for the throughput and latency curves{DescribeDefault(s => string.Join(',', s.ClientSteps))}.",
         HelpName = "n,n",
     };
-    private readonly Option<int?> _flights = CreateCountOption("--flights", "Flights in the database", s => s.Flights);
+    private readonly Option<int?> _flights = CreateCountOption("--flights", "Flights in the database", s =>
+        s.FlightCount
+    );
 
     internal void AddTo(Command command)
     {
-        foreach (var number in new[] { _connections, _pool, _workers, _rounds, _iterations, _flights })
-            number.Validators.Add(RequirePositive);
-        Option[] options = [_quick, _connections, _pool, _workers, _rounds, _duration, _iterations, _steps, _flights];
+        foreach (var countOption in new[] { _connections, _poolSize, _workers, _rounds, _iterations, _flights })
+            countOption.Validators.Add(RequirePositive);
+        Option[] options =
+        [
+            _quick,
+            _connections,
+            _poolSize,
+            _workers,
+            _rounds,
+            _duration,
+            _iterations,
+            _steps,
+            _flights,
+        ];
         foreach (var option in options)
             command.Options.Add(option);
     }
@@ -55,14 +68,14 @@ internal sealed class DemoSizeOptions
         return new DemoOptions
         {
             Connections = parsed.GetValue(_connections) ?? size.Connections,
-            PoolSize = parsed.GetValue(_pool) ?? 4 * Environment.ProcessorCount,
+            PoolSize = parsed.GetValue(_poolSize) ?? 4 * Environment.ProcessorCount,
             Workers = parsed.GetValue(_workers) ?? size.Workers,
             Rounds = parsed.GetValue(_rounds) ?? size.Rounds,
             Duration = WorkloadOptions.ParseSeconds(_duration.Name, parsed.GetValue(_duration))
                 ?? TimeSpan.FromSeconds(size.Seconds),
             Iterations = parsed.GetValue(_iterations),
-            Steps = parsed.GetValue(_steps) is { } steps ? WorkloadOptions.ParseSteps(steps) : size.Steps,
-            Flights = parsed.GetValue(_flights) ?? size.Flights,
+            ClientSteps = parsed.GetValue(_steps) is { } steps ? WorkloadOptions.ParseSteps(steps) : size.ClientSteps,
+            FlightCount = parsed.GetValue(_flights) ?? size.FlightCount,
             OutputPath = output,
         };
     }

@@ -37,8 +37,8 @@ internal static class LabCommand
         command.Add(LabDrillCommand.Create());
         command.Add(LabSoakCommand.Create());
         command.Add(CreateDown());
-        foreach (var inner in LabInternalCommands.Create())
-            command.Add(inner);
+        foreach (var internalCommand in LabInternalCommands.Create())
+            command.Add(internalCommand);
         return command;
     }
 
@@ -85,19 +85,19 @@ internal static class LabCommand
     private static Command CreateExec()
     {
         Argument<string> host = new("host") { Description = "ha1, ha2, ..., client, db or db2" };
-        Argument<string[]> words = new("command")
+        Argument<string[]> commandLine = new("command")
         {
             Description = "Command to run. Put -- before it if it has options.",
             Arity = ArgumentArity.OneOrMore,
         };
-        Command command = new("exec", "Run a command on a lab host.") { host, words };
+        Command command = new("exec", "Run a command on a lab host.") { host, commandLine };
         return command.WithHandler(
             async (parsed, lab, _) =>
             {
-                var inside = new LabHosts(lab)
+                var wrappedCommand = new LabHosts(lab)
                     .Find(parsed.GetRequiredValue(host))
-                    .WrapCommand(parsed.GetRequiredValue(words));
-                using var process = Process.Start(new ProcessStartInfo(inside[0], inside.Skip(1)))!;
+                    .WrapCommand(parsed.GetRequiredValue(commandLine));
+                using var process = Process.Start(new ProcessStartInfo(wrappedCommand[0], wrappedCommand.Skip(1)))!;
                 await process.WaitForExitAsync(CancellationToken.None);
                 return process.ExitCode;
             }

@@ -83,10 +83,10 @@ internal static class LabDrillCommand
                 DrillPlan plan = new()
                 {
                     Faults = faults,
-                    Total = parsed.GetValue(s_total) ?? faults.Count * parsed.GetValue(s_rounds),
+                    RoundCount = parsed.GetValue(s_total) ?? faults.Count * parsed.GetValue(s_rounds),
                     ConnectTimeout = TimeSpan.FromMilliseconds(parsed.GetValue(s_connectTimeout)),
                     Port = parsed.GetValue(s_port),
-                    Load = parsed.GetValue(s_load),
+                    BusyProcessCount = parsed.GetValue(s_load),
                 };
                 try
                 {

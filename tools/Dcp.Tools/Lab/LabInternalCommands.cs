@@ -20,13 +20,13 @@ internal static class LabInternalCommands
                 return ExitCode.Success;
             }
         );
-        Argument<string> outside = new("outside");
-        Command forwarder = new("doors", "Forward loopback ports into the lab.") { outside };
+        Argument<string> outerNamespace = new("outside");
+        Command forwarder = new("doors", "Forward loopback ports into the lab.") { outerNamespace };
         forwarder.Hidden = true;
         yield return forwarder.WithHandler(
             async (parsed, lab, cancellation) =>
             {
-                await new LabPortForwarder(lab).RunAsync(parsed.GetRequiredValue(outside), cancellation);
+                await new LabPortForwarder(lab).RunAsync(parsed.GetRequiredValue(outerNamespace), cancellation);
                 return ExitCode.Success;
             }
         );

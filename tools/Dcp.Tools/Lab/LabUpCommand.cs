@@ -22,10 +22,10 @@ internal static class LabUpCommand
     {
         Description = "Add a synchronous standby database, so that the drill can fail over to it.",
     };
-    private static readonly Option<int> s_token = new("--token")
+    private static readonly Option<int> s_tokenTimeout = new("--token")
     {
         Description = "Corosync's token timeout in milliseconds: how long a host may be unresponsive.",
-        DefaultValueFactory = _ => DefaultToken,
+        DefaultValueFactory = _ => DefaultTokenTimeoutMs,
     };
 
     private static readonly Option<bool> s_install = new("--install")
@@ -33,7 +33,7 @@ internal static class LabUpCommand
         Description = "Install any missing Debian packages.",
     };
 
-    internal const int DefaultToken = 500;
+    internal const int DefaultTokenTimeoutMs = 500;
 
     internal static Command Create()
     {
@@ -53,7 +53,7 @@ internal static class LabUpCommand
             s_vips,
             s_ipv6,
             s_standby,
-            s_token,
+            s_tokenTimeout,
             s_install,
         };
         return command.WithHandler(
@@ -65,7 +65,7 @@ internal static class LabUpCommand
                     lab,
                     new LabInfo(
                         parsed.GetValue(s_nodes),
-                        parsed.GetValue(s_token),
+                        parsed.GetValue(s_tokenTimeout),
                         parsed.GetValue(s_vips),
                         parsed.GetValue(s_ipv6),
                         parsed.GetValue(s_standby)

@@ -11,20 +11,20 @@ namespace Dcp.Tools.Workload;
 /// Prints and stores the results of a comparison. Each run is written as soon as it finishes, so that a later failure
 /// loses nothing.
 /// </summary>
-/// <param name="json">Print only <c>compare.json</c>.</param>
+/// <param name="printsJson">Print only <c>compare.json</c>.</param>
 /// <param name="directory">Directory for the files; null for none.</param>
-internal sealed class CompareOutput(bool json, string? directory, int rounds) : IComparisonObserver
+internal sealed class CompareOutput(bool printsJson, string? directory, int rounds) : IComparisonObserver
 {
-    private readonly ResultFileWriter _files = new();
+    private readonly ResultFileWriter _fileWriter = new();
 
     public IProgress<RunProgress>? Begin(string target, int round) => null;
 
     public void End(ComparedRun run)
     {
-        if (!json)
+        if (!printsJson)
             Console.Out.WriteLine($"round {run.Round} of {rounds}, {ComparisonText.Describe(run)}");
         if (directory is not null && run.Result is RunResult result)
-            _files.TryWrite(RunResultFile.GetPath(directory, result.RunName), path =>
+            _fileWriter.TryWrite(RunResultFile.GetPath(directory, result.RunName), path =>
                 RunResultFile.Write(path, result)
             );
     }
@@ -33,20 +33,20 @@ internal sealed class CompareOutput(bool json, string? directory, int rounds) : 
     public void Finish(ComparisonResult result)
     {
         Console.Out.Write(
-            json
+            printsJson
                 ? ComparisonJson.Format(result) + "\n"
                 : $"\n{ComparisonText.Format(result, TextWidth.GetOutputWidth())}"
         );
         if (directory is not null)
         {
-            _files.TryWrite(Path.Combine(directory, "compare.json"), path =>
+            _fileWriter.TryWrite(Path.Combine(directory, "compare.json"), path =>
                 File.WriteAllText(path, ComparisonJson.Format(result) + "\n")
             );
-            _files.TryWrite(Path.Combine(directory, "compare.csv"), path =>
+            _fileWriter.TryWrite(Path.Combine(directory, "compare.csv"), path =>
                 File.WriteAllText(path, ComparisonCsv.Format(result))
             );
         }
 
-        _files.ThrowIfFailed();
+        _fileWriter.ThrowIfFailed();
     }
 }

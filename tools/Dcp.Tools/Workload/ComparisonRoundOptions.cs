@@ -41,18 +41,18 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
     /// <exception cref="BadInputException">A value is invalid.</exception>
     internal ComparisonOptions Read(
         ParseResult parsed,
-        WorkloadLoadOptions load,
+        WorkloadLoadOptions loadOptions,
         IReadOnlyList<ComparisonTarget> targets
-    ) => Read(parsed, new ComparisonOptions { BaseOptions = ReadWithWarmUp(load, parsed), Targets = targets });
+    ) => Read(parsed, new ComparisonOptions { BaseOptions = ReadWithWarmUp(loadOptions, parsed), Targets = targets });
 
     /// <summary>
     /// Adds a default warm-up to timed runs, because all clients start on new sessions at once. That phase is reported
     /// separately.
     /// </summary>
-    private static RunOptions ReadWithWarmUp(WorkloadLoadOptions load, ParseResult parsed)
+    private static RunOptions ReadWithWarmUp(WorkloadLoadOptions loadOptions, ParseResult parsed)
     {
-        var options = load.Read(parsed, uri: "");
-        return options.Duration is null || options.Schedule.Count > 0 || load.SetsWarmUp(parsed)
+        var options = loadOptions.Read(parsed, uri: "");
+        return options.Duration is null || options.Schedule.Count > 0 || loadOptions.SetsWarmUp(parsed)
             ? options
             : options with
             {

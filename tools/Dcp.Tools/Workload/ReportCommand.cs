@@ -26,12 +26,14 @@ internal static class ReportCommand
         return command.WithAction(
             async (parsed, _) =>
             {
-                List<string> damaged = [];
+                List<string> fileProblems = [];
                 var console = parsed.InvocationConfiguration;
-                await console.Output.WriteLineAsync(ReportBuilder.Write(parsed.GetRequiredValue(directory), damaged));
-                foreach (var problem in damaged)
+                await console.Output.WriteLineAsync(
+                    ReportBuilder.Write(parsed.GetRequiredValue(directory), fileProblems)
+                );
+                foreach (var problem in fileProblems)
                     await Verb.ReportErrorAsync(console.Error, $"skipped: {problem}", ExitCode.BadInput);
-                return damaged.Count == 0 ? ExitCode.Success : ExitCode.BadInput;
+                return fileProblems.Count == 0 ? ExitCode.Success : ExitCode.BadInput;
             }
         );
     }

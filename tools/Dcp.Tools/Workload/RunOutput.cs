@@ -10,14 +10,14 @@ namespace Dcp.Tools.Workload;
 /// Prints and stores the tables and files of a run. If a file cannot be written, the run continues, the others are
 /// written, and the failure is reported at the end.
 /// </summary>
-/// <param name="json">Print only the result, as JSON.</param>
+/// <param name="printsJson">Print only the result, as JSON.</param>
 /// <param name="saveDirectory">Directory for CSV and summary; null for none.</param>
-/// <param name="output">Directory for the result file; null for none.</param>
-internal sealed class RunOutput(bool json, bool quiet, string? saveDirectory, string? output)
+/// <param name="resultDirectory">Directory for the result file; null for none.</param>
+internal sealed class RunOutput(bool printsJson, bool quiet, string? saveDirectory, string? resultDirectory)
     : IProgress<RunProgress>,
         IDisposable
 {
-    private readonly ResultFileWriter _files = new();
+    private readonly ResultFileWriter _fileWriter = new();
     private StreamWriter? _csv;
 
     /// <summary>Prints and stores the table of a completed period.</summary>
@@ -25,10 +25,10 @@ internal sealed class RunOutput(bool json, bool quiet, string? saveDirectory, st
     {
         if (value.Period is not IReadOnlyList<PeriodRow> rows)
             return;
-        if (!json && !quiet)
+        if (!printsJson && !quiet)
             Console.Out.WriteLine(PeriodTable.Format(rows, TextWidth.GetTerminalWidth()));
-        if (saveDirectory is not null && !_files.HasFailed)
-            _files.TryWrite(CsvPath(value.RunName), path => Append(path, rows));
+        if (saveDirectory is not null && !_fileWriter.HasFailed)
+            _fileWriter.TryWrite(CsvPath(value.RunName), path => AppendCsv(path, rows));
     }
 
     /// <summary>Prints and stores the result.</summary>
@@ -37,22 +37,24 @@ internal sealed class RunOutput(bool json, bool quiet, string? saveDirectory, st
     {
         var summary = RunText.Format(result);
         Console.Out.Write(
-            json ? RunResultFile.Format(result) + "\n"
+            printsJson ? RunResultFile.Format(result) + "\n"
             : TextWidth.GetTerminalWidth() is int width ? RunText.Format(result, width)
             : summary
         );
-        if (output is not null)
-            _files.TryWrite(RunResultFile.GetPath(output, result.RunName), path => RunResultFile.Write(path, result));
+        if (resultDirectory is not null)
+            _fileWriter.TryWrite(RunResultFile.GetPath(resultDirectory, result.RunName), path =>
+                RunResultFile.Write(path, result)
+            );
         if (saveDirectory is not null)
         {
-            if (!_files.HasFailed)
-                _files.TryWrite(CsvPath(result.RunName), path => Append(path, []));
-            _files.TryWrite(Path.Combine(saveDirectory, result.RunName + ".txt"), path =>
+            if (!_fileWriter.HasFailed)
+                _fileWriter.TryWrite(CsvPath(result.RunName), path => AppendCsv(path, []));
+            _fileWriter.TryWrite(Path.Combine(saveDirectory, result.RunName + ".txt"), path =>
                 File.WriteAllText(path, summary)
             );
         }
 
-        _files.ThrowIfFailed();
+        _fileWriter.ThrowIfFailed();
     }
 
     public void Dispose()
@@ -69,7 +71,7 @@ internal sealed class RunOutput(bool json, bool quiet, string? saveDirectory, st
 
     private string CsvPath(string runName) => Path.Combine(saveDirectory!, runName + ".csv");
 
-    private void Append(string path, IReadOnlyList<PeriodRow> rows)
+    private void AppendCsv(string path, IReadOnlyList<PeriodRow> rows)
     {
         if (_csv is null)
         {

@@ -12,8 +12,8 @@ internal static class WorkloadCompareCommand
 {
     internal static Command Create()
     {
-        WorkloadLoadOptions load = new();
-        ComparisonRoundOptions rounds = new();
+        WorkloadLoadOptions loadOptions = new();
+        ComparisonRoundOptions roundOptions = new();
         Option<string[]> targets = new("--targets")
         {
             Description = "Comma-separated NAME=URI pairs to compare. The first is the baseline.",
@@ -30,7 +30,7 @@ internal static class WorkloadCompareCommand
             Description = "Prefix for the run names [default: the workload's name].",
             HelpName = "name",
         };
-        Option<string> sample = new("--sample")
+        Option<string> sampleUri = new("--sample")
         {
             Description = "Collect database metrics for reports from this URI, once per second.",
             HelpName = "uri",
@@ -46,29 +46,31 @@ internal static class WorkloadCompareCommand
             targets,
             consoles,
         };
-        rounds.AddTo(command);
-        load.AddTo(command);
-        foreach (var option in new Option[] { name, sample, output, json })
+        roundOptions.AddTo(command);
+        loadOptions.AddTo(command);
+        foreach (var option in new Option[] { name, sampleUri, output, json })
             command.Options.Add(option);
 
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var compared = ComparisonTarget.Combine(
+                var comparedTargets = ComparisonTarget.Combine(
                     ComparisonTarget.Split(targets.Name, parsed.GetRequiredValue(targets)),
                     ComparisonTarget.Split(consoles.Name, parsed.GetValue(consoles) ?? [])
                 );
-                var options = rounds.Read(parsed, load, compared) with
+                var options = roundOptions.Read(parsed, loadOptions, comparedTargets) with
                 {
                     Name = parsed.GetValue(name),
-                    SampleUri = parsed.GetValue(sample),
+                    SampleUri = parsed.GetValue(sampleUri),
                 };
                 CompareOutput runOutput = new(
                     parsed.GetValue(json),
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(output)),
                     options.Rounds
                 );
-                return load.RunWithMetricsAsync(parsed, metrics => RunAsync(options, metrics, runOutput, interruption));
+                return loadOptions.RunWithMetricsAsync(parsed, metrics =>
+                    RunAsync(options, metrics, runOutput, interruption)
+                );
             }
         );
     }
@@ -80,7 +82,7 @@ internal static class WorkloadCompareCommand
         Interruption interruption
     )
     {
-        options = options with { BaseOptions = options.BaseOptions with { Metrics = metrics } };
+        options = options with { BaseOptions = options.BaseOptions with { MetricsEndpoint = metrics } };
         var result = await new WorkloadComparison(TimeProvider.System).RunAsync(options, output, interruption.Token);
         output.Finish(result);
         if (interruption.IsInterrupted)

@@ -10,11 +10,11 @@ internal sealed class WorkloadLoadOptions
 {
     private readonly OptionSet<RunOptions> _options = new();
     private readonly Option _warmUp;
-    private readonly Argument<string> _name = new("workload")
+    private readonly Argument<string> _workloadName = new("workload")
     {
         Description = "Workload name; see 'dcp workload list'.",
     };
-    private readonly Option<string> _port = new("--port", "-p")
+    private readonly Option<string> _metricsPort = new("--port", "-p")
     {
         Description = "Serve Prometheus metrics at http://127.0.0.1:PORT/metrics, or on ADDRESS:PORT [default: off].",
         HelpName = "port",
@@ -61,15 +61,15 @@ internal sealed class WorkloadLoadOptions
 
     internal void AddTo(Command command)
     {
-        command.Arguments.Add(_name);
+        command.Arguments.Add(_workloadName);
         _options.AddTo(command);
-        command.Options.Add(_port);
+        command.Options.Add(_metricsPort);
     }
 
     /// <summary>Runs an action with a Prometheus endpoint, if one is configured.</summary>
     internal async Task<int> RunWithMetricsAsync(ParseResult parsed, Func<MetricsEndpoint?, Task<int>> run)
     {
-        if (parsed.GetValue(_port) is not string port)
+        if (parsed.GetValue(_metricsPort) is not string port)
             return await run(null);
         await using var metrics = MetricsEndpoint.Listen(port);
         return await run(metrics);
@@ -77,7 +77,7 @@ internal sealed class WorkloadLoadOptions
 
     /// <exception cref="BadInputException">A value is invalid, or the arguments are not JSON.</exception>
     internal RunOptions Read(ParseResult parsed, string uri) =>
-        _options.Read(parsed, new RunOptions { Workload = parsed.GetRequiredValue(_name), Uri = uri });
+        _options.Read(parsed, new RunOptions { Workload = parsed.GetRequiredValue(_workloadName), Uri = uri });
 
     /// <summary>True if the command line sets a warm-up, even one of zero.</summary>
     internal bool SetsWarmUp(ParseResult parsed) => parsed.GetResult(_warmUp) is { Implicit: false };
@@ -128,7 +128,7 @@ internal sealed class WorkloadLoadOptions
         _options.AddFlag("--no-prepare", "Disable prepared statements, for poolers that do not support them.", o =>
             o with
             {
-                Prepare = false,
+                PreparesStatements = false,
             }
         );
         AddNumber<int>("--seed", "Random seed. Runs with the same seed do the same work [default: random].", (o, v) =>
@@ -144,32 +144,32 @@ internal sealed class WorkloadLoadOptions
         string name,
         string description,
         Func<RunOptions, TValue, RunOptions> set,
-        TValue? value = null,
+        TValue? defaultValue = null,
         string? alias = null,
         string valueName = "n"
     )
         where TValue : struct
     {
         Option<TValue?> option = new(name) { Description = description, HelpName = valueName };
-        if (value is not null)
-            option.DefaultValueFactory = _ => value;
+        if (defaultValue is not null)
+            option.DefaultValueFactory = _ => defaultValue;
         if (alias is not null)
             option.Aliases.Add(alias);
-        return _options.Add(option, (options, given) => set(options, given!.Value));
+        return _options.Add(option, (options, parsedValue) => set(options, parsedValue!.Value));
     }
 
     private Option AddSeconds(
         string name,
         string description,
         Func<RunOptions, TimeSpan, RunOptions> set,
-        double? value = null,
+        double? defaultValue = null,
         string? alias = null
     ) =>
         AddNumber(
             name,
             description,
             (options, seconds) => set(options, WorkloadOptions.ParseSeconds(name, seconds)!.Value),
-            value,
+            defaultValue,
             alias,
             "s"
         );

@@ -13,7 +13,7 @@ internal static class WorkloadRunCommand
 {
     internal static Command Create()
     {
-        WorkloadLoadOptions load = new();
+        WorkloadLoadOptions loadOptions = new();
         var uri = WorkloadOptions.CreateUriOption();
         Option<bool> quiet = new("--quiet", "-q") { Description = "Do not print periodic statistics." };
         Option<string> runName = new("--name")
@@ -27,7 +27,7 @@ internal static class WorkloadRunCommand
             DefaultValueFactory = _ => "direct",
             HelpName = "name",
         };
-        Option<string> console = new("--console")
+        Option<string> consoleUri = new("--console")
         {
             Description = "The pooler's admin console, polled once per second for client wait times.",
             HelpName = "uri",
@@ -38,7 +38,7 @@ internal static class WorkloadRunCommand
                 "Collect database metrics for reports from this URI every second (with --console, pooler metrics too).",
             HelpName = "uri",
         };
-        Option<string> save = new("--save", "-s")
+        Option<string> saveDirectory = new("--save", "-s")
         {
             Description = "Directory for NAME.csv (periodic statistics) and NAME.txt (the summary).",
             HelpName = "dir",
@@ -50,27 +50,35 @@ internal static class WorkloadRunCommand
         };
         Option<bool> json = new("--json") { Description = "Print only the result, as JSON." };
         Command command = new("run", "Run a workload and print its throughput and latencies.") { uri };
-        load.AddTo(command);
-        foreach (var option in new Option[] { quiet, runName, target, console, sample, save, output, json })
+        loadOptions.AddTo(command);
+        foreach (var option in new Option[] { quiet, runName, target, consoleUri, sample, saveDirectory, output, json })
             command.Options.Add(option);
 
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var options = load.Read(parsed, parsed.GetRequiredValue(uri)) with
+                var options = loadOptions.Read(parsed, parsed.GetRequiredValue(uri)) with
                 {
                     RunName = parsed.GetValue(runName),
                     Target = parsed.GetRequiredValue(target),
-                    ConsoleUri = parsed.GetValue(console),
+                    ConsoleUri = parsed.GetValue(consoleUri),
                 };
                 RunOutput runOutput = new(
                     parsed.GetValue(json),
                     parsed.GetValue(quiet),
-                    WorkloadOptions.PrepareDirectory(parsed.GetValue(save)),
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(saveDirectory)),
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(output))
                 );
-                return load.RunWithMetricsAsync(parsed, metrics =>
-                    RunAsync(options with { Metrics = metrics }, parsed.GetValue(sample), runOutput, interruption)
+                return loadOptions.RunWithMetricsAsync(parsed, metrics =>
+                    RunAsync(
+                        options with
+                        {
+                            MetricsEndpoint = metrics,
+                        },
+                        parsed.GetValue(sample),
+                        runOutput,
+                        interruption
+                    )
                 );
             }
         );

@@ -38,15 +38,17 @@ internal static class WorkloadVerifyCommand
                 await Console.Error.WriteLineAsync(DescribeViolation(check));
         }
 
-        var violated = checks.Count(c => c.ViolatingRows > 0);
-        var found = $"{name}: {violated} of {checks.Count} checks found a violation";
-        return violated == 0 ? ExitCode.Success : await Verb.ReportErrorAsync(Console.Error, found, ExitCode.Violation);
+        var violationCount = checks.Count(c => c.ViolatingRows > 0);
+        var message = $"{name}: {violationCount} of {checks.Count} checks found a violation";
+        return violationCount == 0
+            ? ExitCode.Success
+            : await Verb.ReportErrorAsync(Console.Error, message, ExitCode.Violation);
     }
 
     private static string DescribeViolation(WorkloadCheck check)
     {
         var examples = string.Join("; ", check.Examples);
-        var more = check.ViolatingRows > check.Examples.Count ? "; ..." : "";
-        return $"WRONG: {check.Invariant}: violated by {check.ViolatingRows:N0} of {check.CheckedRows:N0}: {examples}{more}";
+        var ellipsis = check.ViolatingRows > check.Examples.Count ? "; ..." : "";
+        return $"WRONG: {check.Invariant}: violated by {check.ViolatingRows:N0} of {check.CheckedRows:N0}: {examples}{ellipsis}";
     }
 }

@@ -5,10 +5,10 @@ namespace Dcp.Workload.Connections;
 /// <summary>Helpers for one-off commands and typed positional parameters.</summary>
 internal static class CommandExtensions
 {
-    public static void Set<T>(this NpgsqlBatchCommand batchCommand, int index, T value) =>
+    public static void SetParameter<T>(this NpgsqlBatchCommand batchCommand, int index, T value) =>
         ((NpgsqlParameter<T>)batchCommand.Parameters[index]).TypedValue = value;
 
-    public static NpgsqlCommand Set<T>(this NpgsqlCommand command, int index, T value)
+    public static NpgsqlCommand SetParameter<T>(this NpgsqlCommand command, int index, T value)
     {
         ((NpgsqlParameter<T>)command.Parameters[index]).TypedValue = value;
         return command;
@@ -40,26 +40,26 @@ internal static class CommandExtensions
     public static async Task<List<T>> ReadAsync<T>(
         this NpgsqlConnection connection,
         string sql,
-        Func<NpgsqlDataReader, T> read,
+        Func<NpgsqlDataReader, T> readRow,
         CancellationToken cancellation,
         params NpgsqlParameter[] parameters
     )
     {
         await using NpgsqlCommand command = new(sql, connection);
         command.Parameters.AddRange(parameters);
-        return await command.ReadAsync(read, cancellation);
+        return await command.ReadAsync(readRow, cancellation);
     }
 
     public static async Task<List<T>> ReadAsync<T>(
         this NpgsqlCommand command,
-        Func<NpgsqlDataReader, T> read,
+        Func<NpgsqlDataReader, T> readRow,
         CancellationToken cancellation
     )
     {
         await using var reader = await command.ExecuteReaderAsync(cancellation);
         List<T> rows = [];
         while (await reader.ReadAsync(cancellation))
-            rows.Add(read(reader));
+            rows.Add(readRow(reader));
         return rows;
     }
 

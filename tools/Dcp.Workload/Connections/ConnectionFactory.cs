@@ -9,26 +9,31 @@ internal sealed class ConnectionFactory : IAsyncDisposable
 {
     private readonly NpgsqlDataSource[] _sources;
     private readonly bool _isLoadBalanced;
-    private readonly bool _prepare;
-    private int _next = -1;
+    private readonly bool _preparesStatements;
+    private int _lastHostIndex = -1;
 
     /// <param name="applicationName">Used unless the URI specifies one; null for none.</param>
     public ConnectionFactory(PostgresUri uri, string? applicationName, bool prepare)
     {
-        _sources = [.. uri.Hosts.Select(host => Build(uri.Settings.ConnectionString, host, applicationName))];
+        _sources =
+        [
+            .. uri.Hosts.Select(host => CreateDataSource(uri.Settings.ConnectionString, host, applicationName)),
+        ];
         _isLoadBalanced = uri.IsLoadBalanced;
-        _prepare = prepare;
+        _preparesStatements = prepare;
     }
 
     public async Task<WorkloadConnection> OpenAsync(CancellationToken cancellation)
     {
-        var first = _isLoadBalanced ? (int)((uint)Interlocked.Increment(ref _next) % _sources.Length) : 0;
+        var firstHostIndex = _isLoadBalanced
+            ? (int)((uint)Interlocked.Increment(ref _lastHostIndex) % _sources.Length)
+            : 0;
         for (var attempts = 1; ; attempts++)
         {
             try
             {
-                var source = _sources[(first + attempts - 1) % _sources.Length];
-                return new WorkloadConnection(await source.OpenConnectionAsync(cancellation), _prepare);
+                var source = _sources[(firstHostIndex + attempts - 1) % _sources.Length];
+                return new WorkloadConnection(await source.OpenConnectionAsync(cancellation), _preparesStatements);
             }
             catch (NpgsqlException e) when (attempts < _sources.Length && e is not PostgresException)
             {
@@ -66,8 +71,8 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        await using ConnectionFactory connections = new(uri, applicationName, prepare: false);
-        await using var opened = await connections.ProbeAsync(uri, cancellation);
+        await using ConnectionFactory factory = new(uri, applicationName, prepare: false);
+        await using var opened = await factory.ProbeAsync(uri, cancellation);
         var connection = opened.Connection;
         try
         {
@@ -113,9 +118,13 @@ internal sealed class ConnectionFactory : IAsyncDisposable
             await source.DisposeAsync();
     }
 
-    private static NpgsqlDataSource Build(string settings, (string Host, int Port) host, string? applicationName)
+    private static NpgsqlDataSource CreateDataSource(
+        string connectionString,
+        (string Host, int Port) host,
+        string? applicationName
+    )
     {
-        NpgsqlSlimDataSourceBuilder builder = new(settings);
+        NpgsqlSlimDataSourceBuilder builder = new(connectionString);
         (builder.ConnectionStringBuilder.Host, builder.ConnectionStringBuilder.Port) = host;
         builder.ConnectionStringBuilder.ApplicationName ??= applicationName;
         builder.EnableArrays();

@@ -4,12 +4,12 @@ using Npgsql;
 namespace Dcp.Workload.Connections;
 
 /// <summary>A database or network error seen by a workload.</summary>
-/// <param name="SqlState">The SQLSTATE, or <see cref="NoState"/> when the server sent none.</param>
+/// <param name="SqlState">The SQLSTATE, or <see cref="NoSqlState"/> when the server sent none.</param>
 /// <param name="EndsSession">True if the server closed the connection after this error.</param>
 internal sealed record DatabaseError(string SqlState, string Message, bool EndsSession = false)
 {
     /// <summary>Marks a connection that was lost or failed to open without an error from the server.</summary>
-    public const string NoState = "-----";
+    public const string NoSqlState = "-----";
 
     /// <summary>
     /// True if the transaction can be retried: 40001 (serialization failure) or 40P01 (deadlock). After 40003 it
@@ -26,7 +26,7 @@ internal sealed record DatabaseError(string SqlState, string Message, bool EndsS
         SqlState.StartsWith("42", StringComparison.Ordinal) || SqlState == PostgresErrorCodes.InvalidSqlStatementName;
 
     /// <summary>Formats the message, with the SQLSTATE if there is one.</summary>
-    public string Describe() => SqlState == NoState ? Message : $"{Message} (SQLSTATE {SqlState})";
+    public string Describe() => SqlState == NoSqlState ? Message : $"{Message} (SQLSTATE {SqlState})";
 
     /// <summary>
     /// True for database and network errors, which are results of the run rather than bugs.
@@ -37,5 +37,5 @@ internal sealed record DatabaseError(string SqlState, string Message, bool EndsS
     public static DatabaseError From(Exception exception) =>
         exception is PostgresException e
             ? new DatabaseError(e.SqlState, e.MessageText, e.InvariantSeverity is "FATAL" or "PANIC")
-            : new DatabaseError(NoState, (exception.InnerException ?? exception).Message);
+            : new DatabaseError(NoSqlState, (exception.InnerException ?? exception).Message);
 }

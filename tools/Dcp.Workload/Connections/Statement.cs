@@ -7,7 +7,7 @@ namespace Dcp.Workload.Connections;
 /// A statement and its parameters, defined once and executed many times. Factories create typed parameters, which
 /// avoids boxing and the reflection that a native binary cannot use.
 /// </summary>
-internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] parameters)
+internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] parameterFactories)
 {
     public string Sql { get; } = sql;
 
@@ -21,32 +21,33 @@ internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] param
 
     public static NpgsqlParameter Text() => new NpgsqlParameter<string>();
 
-    public static NpgsqlParameter Id() => new NpgsqlParameter<Guid>();
+    public static NpgsqlParameter Uuid() => new NpgsqlParameter<Guid>();
 
     /// <summary>UTC.</summary>
-    public static NpgsqlParameter Time() => new NpgsqlParameter<DateTime> { NpgsqlDbType = NpgsqlDbType.TimestampTz };
+    public static NpgsqlParameter Timestamp() =>
+        new NpgsqlParameter<DateTime> { NpgsqlDbType = NpgsqlDbType.TimestampTz };
 
-    public static NpgsqlParameter Texts() => new NpgsqlParameter<string[]>();
+    public static NpgsqlParameter TextArray() => new NpgsqlParameter<string[]>();
 
     /// <summary>UTC.</summary>
-    public static NpgsqlParameter Times() =>
+    public static NpgsqlParameter TimestampArray() =>
         new NpgsqlParameter<DateTime[]> { NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.TimestampTz };
 
-    public static NpgsqlParameter Guids() => new NpgsqlParameter<Guid[]>();
+    public static NpgsqlParameter UuidArray() => new NpgsqlParameter<Guid[]>();
 
     /// <summary>Creates a command for use in a batch.</summary>
     public NpgsqlBatchCommand CreateBatchCommand()
     {
-        NpgsqlBatchCommand part = new(Sql);
-        foreach (var create in parameters)
-            part.Parameters.Add(create());
-        return part;
+        NpgsqlBatchCommand command = new(Sql);
+        foreach (var create in parameterFactories)
+            command.Parameters.Add(create());
+        return command;
     }
 
     public NpgsqlCommand CreateCommand(NpgsqlConnection connection)
     {
         NpgsqlCommand command = new(Sql, connection) { AllResultTypesAreUnknown = HasTextResults };
-        foreach (var create in parameters)
+        foreach (var create in parameterFactories)
             command.Parameters.Add(create());
         return command;
     }

@@ -34,7 +34,7 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
             "numeric" or "float4" or "float8" or "money" => NextDecimal(row),
             "bool" => random.Next(2) == 0 ? "f" : "t",
             "text" or "varchar" or "bpchar" or "citext" or "name" => NextText(row),
-            "uuid" => NewId(),
+            "uuid" => NextUuid(),
             "date" => NextTimestamp(row * 86_400).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
             "timestamp" or "timestamptz" => NextTimestamp(row)
                 .ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
@@ -74,7 +74,9 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
         var scale = Math.Min(column.Scale, 6);
         var step = (decimal)Math.Pow(10, -scale);
         var from = bounds.From ?? step;
-        var limit = column.Digits is { } digits and < 9 ? (decimal)Math.Pow(10, digits) - step : decimal.MaxValue;
+        var limit = column.IntegerDigits is { } digits and < 9
+            ? (decimal)Math.Pow(10, digits) - step
+            : decimal.MaxValue;
         var to = Math.Min(bounds.To ?? from + 1000, limit);
         var value = isUnique ? from + (row * step) : from + ((decimal)random.NextDouble() * Math.Max(to - from, 0));
         return isUnique && value > limit
@@ -90,14 +92,14 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
         {
             var suffix = row.ToString(CultureInfo.InvariantCulture);
             var atSign = text.IndexOf('@', StringComparison.Ordinal);
-            if (column.Length < suffix.Length)
+            if (column.MaxLength < suffix.Length)
                 throw CreateExhaustedError();
-            if (column.Length is { } available && text.Length + suffix.Length + 1 > available)
-                return $"{suffix}{text}"[..available].TrimEnd().PadRight(available, 'x');
+            if (column.MaxLength is { } maxLength && text.Length + suffix.Length + 1 > maxLength)
+                return $"{suffix}{text}"[..maxLength].TrimEnd().PadRight(maxLength, 'x');
             return atSign < 0 ? $"{text} {suffix}" : text.Insert(atSign, $".{suffix}");
         }
 
-        return column.Length is { } length && text.Length > length ? text[..length] : text;
+        return column.MaxLength is { } length && text.Length > length ? text[..length] : text;
     }
 
     private DateTime NextTimestamp(long row) =>
@@ -105,7 +107,7 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
         : row < s_latestTime.Ticks / TimeSpan.TicksPerSecond ? s_latestTime.AddSeconds(-row)
         : throw CreateExhaustedError();
 
-    private string NewId()
+    private string NextUuid()
     {
         var bytes = NextBytes(16);
         bytes[6] = (byte)((bytes[6] & 0x0f) | 0x40);

@@ -4,13 +4,13 @@ using Dcp.Terminal;
 namespace Dcp.Workload.DataGeneration;
 
 /// <summary>Row counts for tables and allowed values for columns.</summary>
-/// <param name="Rows">The row count for tables that are not in <paramref name="RowsByTable"/>.</param>
+/// <param name="DefaultRows">The row count for tables that are not in <paramref name="RowsByTable"/>.</param>
 /// <param name="RowsByTable">Row counts by table name, with or without the schema.</param>
-/// <param name="Values">A list or range of values, by <c>table.column</c>.</param>
+/// <param name="ValuesByColumn">A list or range of values, by <c>table.column</c>.</param>
 internal sealed record FillOptions(
-    long Rows,
+    long DefaultRows,
     IReadOnlyDictionary<string, long> RowsByTable,
-    IReadOnlyDictionary<string, string> Values,
+    IReadOnlyDictionary<string, string> ValuesByColumn,
     int Seed
 )
 {

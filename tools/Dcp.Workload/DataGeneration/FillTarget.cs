@@ -21,6 +21,6 @@ internal sealed record FillTarget(
     public TableColumn GetColumn(int number) => Columns.First(column => column.Number == number);
 
     /// <summary>Looks up the user's option for this table or one of its columns, with or without the schema.</summary>
-    public bool TryGet<T>(IReadOnlyDictionary<string, T> options, string suffix, out T? value) =>
+    public bool TryGetOption<T>(IReadOnlyDictionary<string, T> options, string suffix, out T? value) =>
         options.TryGetValue($"{Schema}.{Name}{suffix}", out value) || options.TryGetValue(Name + suffix, out value);
 }

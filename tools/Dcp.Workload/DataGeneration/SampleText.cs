@@ -112,7 +112,7 @@ internal static class SampleText
     public static string ForColumn(string column, Random random)
     {
         var name = column.ToUpperInvariant();
-        bool Has(params ReadOnlySpan<string> parts)
+        bool NameHas(params ReadOnlySpan<string> parts)
         {
             foreach (var part in parts)
             {
@@ -123,18 +123,19 @@ internal static class SampleText
             return false;
         }
 
-        return Has("MAIL") ? $"{Pick(s_firstNames, random)}.{Pick(s_lastNames, random)}@example.com".ToLowerInvariant()
-            : Has("FIRST", "GIVEN") ? Pick(s_firstNames, random)
-            : Has("LAST", "SURNAME", "FAMILY") ? Pick(s_lastNames, random)
-            : Has("CITY", "TOWN") ? Pick(s_cities, random)
-            : Has("COUNTRY") ? Pick(s_countries, random)
-            : Has("CURRENCY") ? "EUR"
-            : Has("PHONE", "MOBILE") ? $"+1 555 01{random.Next(100):00}"
-            : Has("URL", "LINK", "SITE") ? $"https://example.com/{Pick(s_words, random)}"
-            : Has("STREET", "ADDRESS") ? $"{random.Next(1, 200)} {Pick(s_words, random)} street"
-            : Has("ZIP", "POST") ? $"{random.Next(10_000, 99_999)}"
-            : Has("DESC", "TEXT", "NOTE", "COMMENT", "BODY", "MESSAGE") ? Sentence(random)
-            : Has("USER", "CUSTOMER", "PERSON", "FULL_NAME", "AUTHOR")
+        return NameHas("MAIL")
+                ? $"{Pick(s_firstNames, random)}.{Pick(s_lastNames, random)}@example.com".ToLowerInvariant()
+            : NameHas("FIRST", "GIVEN") ? Pick(s_firstNames, random)
+            : NameHas("LAST", "SURNAME", "FAMILY") ? Pick(s_lastNames, random)
+            : NameHas("CITY", "TOWN") ? Pick(s_cities, random)
+            : NameHas("COUNTRY") ? Pick(s_countries, random)
+            : NameHas("CURRENCY") ? "EUR"
+            : NameHas("PHONE", "MOBILE") ? $"+1 555 01{random.Next(100):00}"
+            : NameHas("URL", "LINK", "SITE") ? $"https://example.com/{Pick(s_words, random)}"
+            : NameHas("STREET", "ADDRESS") ? $"{random.Next(1, 200)} {Pick(s_words, random)} street"
+            : NameHas("ZIP", "POST") ? $"{random.Next(10_000, 99_999)}"
+            : NameHas("DESC", "TEXT", "NOTE", "COMMENT", "BODY", "MESSAGE") ? Sentence(random)
+            : NameHas("USER", "CUSTOMER", "PERSON", "FULL_NAME", "AUTHOR")
                 ? $"{Pick(s_firstNames, random)} {Pick(s_lastNames, random)}"
             : $"{Pick(s_words, random)} {Pick(s_words, random)}";
     }

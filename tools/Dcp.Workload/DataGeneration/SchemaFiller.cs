@@ -43,12 +43,12 @@ internal static class SchemaFiller
         await using var transaction =
             server.Dialect == Dialect.PostgreSql ? await connection.BeginTransactionAsync(cancellation) : null;
         Random random = new(options.Seed);
-        HashSet<long> filled = [];
+        HashSet<long> filledTableIds = [];
         foreach (var table in SortByDependency(tables))
         {
             try
             {
-                await FillAsync(connection, table, tables, filled, options, random, progress, cancellation);
+                await FillAsync(connection, table, tables, filledTableIds, options, random, progress, cancellation);
             }
             catch (PostgresException e)
             {
@@ -62,7 +62,7 @@ internal static class SchemaFiller
                 );
             }
 
-            filled.Add(table.Id);
+            filledTableIds.Add(table.Id);
         }
 
         if (transaction is null)
@@ -75,14 +75,14 @@ internal static class SchemaFiller
         NpgsqlConnection connection,
         FillTarget table,
         IReadOnlyList<FillTarget> tables,
-        HashSet<long> filled,
+        HashSet<long> filledTableIds,
         FillOptions options,
         Random random,
         IProgress<string> progress,
         CancellationToken cancellation
     )
     {
-        var rows = table.TryGet(options.RowsByTable, "", out var tableRows) ? tableRows : options.Rows;
+        var rows = table.TryGetOption(options.RowsByTable, "", out var tableRows) ? tableRows : options.DefaultRows;
         if (rows == 0)
             return;
         if (await connection.QueryScalarAsync<bool>($"SELECT EXISTS (SELECT 1 FROM {table.QuotedName})", cancellation))
@@ -92,18 +92,18 @@ internal static class SchemaFiller
         }
 
         Dictionary<ForeignKey, IReadOnlyList<string[]>> keys = [];
-        foreach (var reference in table.ForeignKeys)
+        foreach (var foreignKey in table.ForeignKeys)
         {
-            var target = tables.FirstOrDefault(other => other.Id == reference.Target);
+            var target = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId);
             var referencedKeys =
-                target is null || !filled.Contains(target.Id)
+                target is null || !filledTableIds.Contains(target.Id)
                     ? []
-                    : await ReadKeysAsync(connection, target, reference.Keys, cancellation);
+                    : await ReadKeysAsync(connection, target, foreignKey.ReferencedColumns, cancellation);
             if (referencedKeys.Count > 0)
-                keys.Add(reference, referencedKeys);
-            else if (reference.Columns.Any(number => table.GetColumn(number).IsRequired))
+                keys.Add(foreignKey, referencedKeys);
+            else if (foreignKey.Columns.Any(number => table.GetColumn(number).IsRequired))
                 throw new BadInputException(
-                    $"{table.Schema}.{table.Name}: {table.GetColumn(reference.Columns[0]).Name} must reference "
+                    $"{table.Schema}.{table.Name}: {table.GetColumn(foreignKey.Columns[0]).Name} must reference "
                         + $"{target?.Name ?? "a table that you cannot insert into"}, but no row is available"
                 );
         }
@@ -126,7 +126,7 @@ internal static class SchemaFiller
                 );
         }
 
-        foreach (var name in options.Values.Keys)
+        foreach (var name in options.ValuesByColumn.Keys)
         {
             if (
                 !tables.Any(table =>
@@ -142,20 +142,22 @@ internal static class SchemaFiller
     /// <summary>Orders referenced tables first. Cycles are broken at a nullable foreign key if possible.</summary>
     private static IEnumerable<FillTarget> SortByDependency(IReadOnlyList<FillTarget> tables)
     {
-        HashSet<long> done = [];
-        List<FillTarget> left = [.. tables];
-        while (left.Count > 0)
+        HashSet<long> sortedIds = [];
+        List<FillTarget> remaining = [.. tables];
+        while (remaining.Count > 0)
         {
-            bool IsFree(FillTarget table, bool evenIfOptional) =>
-                table.ForeignKeys.All(reference =>
-                    done.Contains(reference.Target)
-                    || reference.Target == table.Id
-                    || tables.All(other => other.Id != reference.Target)
-                    || (evenIfOptional && reference.Columns.All(number => !table.GetColumn(number).IsRequired))
+            bool IsReady(FillTarget table, bool ignoreNullableKeys) =>
+                table.ForeignKeys.All(foreignKey =>
+                    sortedIds.Contains(foreignKey.ReferencedTableId)
+                    || foreignKey.ReferencedTableId == table.Id
+                    || tables.All(other => other.Id != foreignKey.ReferencedTableId)
+                    || (ignoreNullableKeys && foreignKey.Columns.All(number => !table.GetColumn(number).IsRequired))
                 );
-            var next = left.Find(table => IsFree(table, false)) ?? left.Find(table => IsFree(table, true)) ?? left[0];
-            left.Remove(next);
-            done.Add(next.Id);
+            var next = remaining.Find(table => IsReady(table, false))
+                ?? remaining.Find(table => IsReady(table, true))
+                ?? remaining[0];
+            remaining.Remove(next);
+            sortedIds.Add(next.Id);
             yield return next;
         }
     }

@@ -51,31 +51,35 @@ internal static class SchemaReader
     {
         var tables = await connection.ReadAsync(TablesQuery, ReadTable, cancellation);
         long[] ids = [.. tables.Select(table => table.Id)];
-        NpgsqlParameter<long[]> Ids() => new() { TypedValue = ids };
-        var columns = await connection.ReadAsync(ColumnsQuery, ReadColumn, cancellation, Ids());
-        var constraints = await connection.ReadAsync(ConstraintsQuery, ReadConstraint, cancellation, Ids());
-        var unique = await connection.ReadAsync(UniqueIndexesQuery, ReadIndex, cancellation, Ids());
+        NpgsqlParameter<long[]> IdsParameter() => new() { TypedValue = ids };
+        var columns = await connection.ReadAsync(ColumnsQuery, ReadColumn, cancellation, IdsParameter());
+        var constraints = await connection.ReadAsync(ConstraintsQuery, ReadConstraint, cancellation, IdsParameter());
+        var uniqueIndexes = await connection.ReadAsync(UniqueIndexesQuery, ReadIndex, cancellation, IdsParameter());
         return
         [
             .. tables.Select(table => new FillTarget(
                 table.Id,
                 table.Schema,
                 table.Name,
-                [.. columns.Where(entry => entry.Table == table.Id).Select(entry => entry.Column)],
+                [.. columns.Where(entry => entry.TableId == table.Id).Select(entry => entry.Column)],
                 [
                     .. constraints
-                        .Where(entry => entry.Table == table.Id && !entry.IsCheck)
-                        .Select(entry => new ForeignKey(entry.ColumnsQuery, entry.Target, entry.Keys)),
+                        .Where(entry => entry.TableId == table.Id && !entry.IsCheck)
+                        .Select(entry => new ForeignKey(
+                            entry.Columns,
+                            entry.ReferencedTableId,
+                            entry.ReferencedColumns
+                        )),
                 ],
                 // An expression index has 0 in place of a column number.
                 [
-                    .. unique
-                        .Where(entry => entry.Table == table.Id && !entry.ColumnsQuery.Contains(0))
-                        .Select(entry => entry.ColumnsQuery),
+                    .. uniqueIndexes
+                        .Where(entry => entry.TableId == table.Id && !entry.Columns.Contains(0))
+                        .Select(entry => entry.Columns),
                 ],
                 constraints
-                    .Where(entry => entry.Table == table.Id && entry is { IsCheck: true, ColumnsQuery.Length: 1 })
-                    .ToLookup(entry => entry.ColumnsQuery[0], entry => entry.Text)
+                    .Where(entry => entry.TableId == table.Id && entry is { IsCheck: true, Columns.Length: 1 })
+                    .ToLookup(entry => entry.Columns[0], entry => entry.Definition)
             )),
         ];
     }
@@ -83,7 +87,7 @@ internal static class SchemaReader
     private static (long Id, string Schema, string Name) ReadTable(NpgsqlDataReader row) =>
         (row.GetInt64(0), row.GetString(1), row.GetString(2));
 
-    private static (long Table, TableColumn Column) ReadColumn(NpgsqlDataReader row) =>
+    private static (long TableId, TableColumn Column) ReadColumn(NpgsqlDataReader row) =>
         (
             row.GetInt64(0),
             new TableColumn(
@@ -107,16 +111,16 @@ internal static class SchemaReader
             row.GetString(5)
         );
 
-    private static (long Table, int[] ColumnsQuery) ReadIndex(NpgsqlDataReader row) =>
+    private static (long TableId, int[] Columns) ReadIndex(NpgsqlDataReader row) =>
         (row.GetInt64(0), row.GetFieldValue<int[]>(1));
 
-    /// <param name="Text">The constraint's definition.</param>
+    /// <param name="Definition">The constraint's definition.</param>
     private sealed record ConstraintRow(
-        long Table,
+        long TableId,
         bool IsCheck,
-        int[] ColumnsQuery,
-        long Target,
-        int[] Keys,
-        string Text
+        int[] Columns,
+        long ReferencedTableId,
+        int[] ReferencedColumns,
+        string Definition
     );
 }

@@ -16,10 +16,10 @@ internal sealed record TableColumn(
 )
 {
     /// <summary>Maximum length in characters; null if unlimited.</summary>
-    public int? Length => Type is "varchar" or "bpchar" && Modifier >= 4 ? Modifier - 4 : null;
+    public int? MaxLength => Type is "varchar" or "bpchar" && Modifier >= 4 ? Modifier - 4 : null;
 
     /// <summary>Maximum digits before the decimal point of a numeric.</summary>
-    public int? Digits => Type == "numeric" && Modifier >= 4 ? ((Modifier - 4) >> 16) - Scale : null;
+    public int? IntegerDigits => Type == "numeric" && Modifier >= 4 ? ((Modifier - 4) >> 16) - Scale : null;
 
     /// <summary>Digits after the decimal point.</summary>
     public int Scale => Type == "numeric" && Modifier >= 4 ? (Modifier - 4) & 0x7ff : 2;

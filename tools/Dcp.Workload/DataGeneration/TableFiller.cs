@@ -17,7 +17,7 @@ internal sealed class TableFiller
     private readonly TableColumn[] _columns;
     private readonly Dictionary<int, ColumnGenerator> _generators = [];
     private readonly List<(ForeignKey Reference, IReadOnlyList<string[]> Keys, bool IsUnique)> _references = [];
-    private readonly List<(int[] Positions, HashSet<string> Seen)> _unique = [];
+    private readonly List<(int[] Positions, HashSet<string> SeenKeys)> _uniqueIndexes = [];
 
     /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
     public TableFiller(
@@ -29,23 +29,23 @@ internal sealed class TableFiller
     {
         _table = table;
         _random = random;
-        _columns = [.. table.Columns.Where(column => !column.IsGenerated || IsReference(column))];
+        _columns = [.. table.Columns.Where(column => !column.IsGenerated || IsInForeignKey(column))];
         foreach (var reference in table.ForeignKeys)
         {
             if (keys.TryGetValue(reference, out var referencedKeys))
                 _references.Add((reference, referencedKeys, IsUnique(reference.Columns)));
         }
 
-        foreach (var column in _columns.Where(column => !IsReference(column)))
+        foreach (var column in _columns.Where(column => !IsInForeignKey(column)))
         {
-            var bounds = table.TryGet(options.Values, $".{column.Name}", out var userValues)
+            var bounds = table.TryGetOption(options.ValuesByColumn, $".{column.Name}", out var userValues)
                 ? ValueBounds.Parse(userValues!)
                 : ValueBounds.FromChecks(table.Checks[column.Number]);
             _generators.Add(column.Number, new ColumnGenerator(column, bounds, IsUnique([column.Number]), random));
         }
 
         foreach (var index in table.UniqueIndexes.Where(index => index.Count > 1 && index.All(IsFilled)))
-            _unique.Add(
+            _uniqueIndexes.Add(
                 ([.. index.Select(number => Array.FindIndex(_columns, column => column.Number == number))], [])
             );
     }
@@ -86,7 +86,7 @@ internal sealed class TableFiller
         }
     }
 
-    private bool IsReference(TableColumn column) =>
+    private bool IsInForeignKey(TableColumn column) =>
         _table.ForeignKeys.Any(reference => reference.Columns.Contains(column.Number));
 
     private bool IsFilled(int number) => _columns.Any(column => column.Number == number);
@@ -96,17 +96,17 @@ internal sealed class TableFiller
 
     private string?[] GenerateUniqueRow(long row)
     {
-        for (var left = MaxAttempts; left > 0; left--)
+        for (var attemptsLeft = MaxAttempts; attemptsLeft > 0; attemptsLeft--)
         {
             var values = GenerateRow(row);
             if (
-                _unique.All(index =>
-                    !index.Seen.Contains(CreateKey(values, index.Positions))
+                _uniqueIndexes.All(index =>
+                    !index.SeenKeys.Contains(CreateKey(values, index.Positions))
                     || index.Positions.Any(position => values[position] is null)
                 )
             )
             {
-                foreach (var (positions, seen) in _unique)
+                foreach (var (positions, seen) in _uniqueIndexes)
                     seen.Add(CreateKey(values, positions));
                 return values;
             }

@@ -40,9 +40,9 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var (sql, http) = (FreePort.Find(), FreePort.Find());
-            if (sql != http && Addresses.All(address => IsFree(address, sql) && IsFree(address, http)))
-                return new CockroachPlan(sql, http);
+            var (sqlPort, httpPort) = (FreePort.Find(), FreePort.Find());
+            if (sqlPort != httpPort && Addresses.All(address => IsFree(address, sqlPort) && IsFree(address, httpPort)))
+                return new CockroachPlan(sqlPort, httpPort);
         }
 
         throw new DatabaseUnavailableException(
@@ -51,11 +51,11 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
     }
 
     /// <summary>Arguments for <c>cockroach start</c>, to be run in the node's directory.</summary>
-    /// <param name="certificates">The certificate directory.</param>
-    public IReadOnlyList<string> StartArguments(int node, string certificates) =>
+    /// <param name="certificateDirectory">The certificate directory.</param>
+    public IReadOnlyList<string> StartArguments(int node, string certificateDirectory) =>
         [
             "start",
-            $"--certs-dir={certificates}",
+            $"--certs-dir={certificateDirectory}",
             "--store=data",
             $"--listen-addr={Addresses[node]}:{SqlPort}",
             $"--http-addr={Addresses[node]}:{HttpPort}",

@@ -31,13 +31,13 @@ internal sealed record CockroachProgram(string Path)
         CancellationToken cancellation
     )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(CommandTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(CommandTimeout);
         try
         {
             return await ExternalProgram.RunAsync(
                 new ProcessStartInfo(Path, arguments) { WorkingDirectory = directory },
-                limit.Token
+                timeout.Token
             );
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

@@ -23,18 +23,18 @@ internal static class CockroachReplicas
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;
         using HttpClient http = new(handler) { Timeout = ResponseTimeout };
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(WaitTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(WaitTimeout);
         try
         {
             while (true)
             {
-                var pages = await Task.WhenAll(
-                    nodes.Select(node => http.GetStringAsync(new Uri(node, "/_status/vars"), limit.Token))
+                var metricPages = await Task.WhenAll(
+                    nodes.Select(node => http.GetStringAsync(new Uri(node, "/_status/vars"), timeout.Token))
                 );
-                if (AreBalanced(pages) != false)
+                if (AreBalanced(metricPages) != false)
                     return;
-                await Task.Delay(PollInterval, limit.Token);
+                await Task.Delay(PollInterval, timeout.Token);
             }
         }
         catch (Exception e)
@@ -45,11 +45,11 @@ internal static class CockroachReplicas
     }
 
     /// <summary>Returns null if a node does not report the metric.</summary>
-    internal static bool? AreBalanced(IReadOnlyList<string> pages)
+    internal static bool? AreBalanced(IReadOnlyList<string> metricPages)
     {
         double?[] counts =
         [
-            .. pages.Select(page =>
+            .. metricPages.Select(page =>
                 PrometheusText.Parse(page).Values.TryGetValue(ReplicasMetric, out var count) ? count : (double?)null
             ),
         ];

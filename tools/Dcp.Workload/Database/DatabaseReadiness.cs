@@ -19,25 +19,25 @@ internal static class DatabaseReadiness
         CancellationToken cancellation
     )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ReadyTimeout);
-        Exception? last = null;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ReadyTimeout);
+        Exception? lastError = null;
         try
         {
             while (!process.HasExited)
             {
                 try
                 {
-                    return await source.OpenConnectionAsync(limit.Token);
+                    return await source.OpenConnectionAsync(timeout.Token);
                 }
                 catch (NpgsqlException e)
                     when (e is not PostgresException || e.SqlState == PostgresErrorCodes.CannotConnectNow)
                 {
                     // Not listening yet, or still starting up.
-                    last = e;
+                    lastError = e;
                 }
 
-                await Task.Delay(PollInterval, limit.Token);
+                await Task.Delay(PollInterval, timeout.Token);
             }
         }
         catch (PostgresException e)
@@ -50,8 +50,8 @@ internal static class DatabaseReadiness
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
             throw new DatabaseUnavailableException(
-                $"{name} was not ready after {ReadyTimeout.TotalSeconds:0} s: {(last ?? e).Message}",
-                last ?? e
+                $"{name} was not ready after {ReadyTimeout.TotalSeconds:0} s: {(lastError ?? e).Message}",
+                lastError ?? e
             );
         }
 

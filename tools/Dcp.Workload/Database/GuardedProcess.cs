@@ -104,8 +104,8 @@ public sealed class GuardedProcess : IAsyncDisposable
             RedirectStandardError = true,
         };
         var tenths = ((int)(stopTimeout.TotalSeconds * 10)).ToString(CultureInfo.InvariantCulture);
-        var ids = owner is null ? "" : $"{owner.Uid}:{owner.Gid}";
-        string[] fixedArguments = ["sh", "-c", Script, "dcp-guard", directory, ids, stopSignal, tenths];
+        var ownerIds = owner is null ? "" : $"{owner.Uid}:{owner.Gid}";
+        string[] fixedArguments = ["sh", "-c", Script, "dcp-guard", directory, ownerIds, stopSignal, tenths];
         foreach (var argument in fixedArguments.Concat(command))
             info.ArgumentList.Add(argument);
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
@@ -138,8 +138,8 @@ public sealed class GuardedProcess : IAsyncDisposable
         try
         {
             _guard.StandardInput.Close();
-            using CancellationTokenSource limit = new(_stopTimeout + s_cleanupTimeout);
-            await _guard.WaitForExitAsync(limit.Token);
+            using CancellationTokenSource timeout = new(_stopTimeout + s_cleanupTimeout);
+            await _guard.WaitForExitAsync(timeout.Token);
         }
         catch (InvalidOperationException)
         {

@@ -71,18 +71,18 @@ public static class PostgresDownloader
             : PostgresPrograms.FindOnPath("micromamba") is not null ? CondaScript
             : throw new DatabaseUnavailableException(PostgresPrograms.MissingMessage);
         Directory.CreateDirectory(Path.GetDirectoryName(folder)!);
-        var scratch = GuardedProcess.CreateDirectory("dcp-fetch-");
+        var scratchDirectory = GuardedProcess.CreateDirectory("dcp-fetch-");
         await using var process = await GuardedProcess.StartAsync(
-            scratch,
+            scratchDirectory,
             null,
             "TERM",
             TimeSpan.FromSeconds(5),
             ["sh", "-c", script, "dcp-fetch", folder]
         );
         var error = await process.WaitForExitAsync(cancellation);
-        var programs = Path.Combine(folder, "bin");
-        return error.Length == 0 && File.Exists(Path.Combine(programs, "initdb"))
-            ? programs
+        var binDirectory = Path.Combine(folder, "bin");
+        return error.Length == 0 && File.Exists(Path.Combine(binDirectory, "initdb"))
+            ? binDirectory
             : throw new DatabaseUnavailableException(
                 $"Could not download PostgreSQL to {folder}:\n{error}\n{PostgresPrograms.MissingMessage}"
             );

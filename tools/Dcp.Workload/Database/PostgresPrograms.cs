@@ -43,9 +43,9 @@ public static class PostgresPrograms
     }
 
     /// <summary>Returns true if the server's library directory contains the extension.</summary>
-    internal static bool HasExtension(string programs, string name)
+    internal static bool HasExtension(string binDirectory, string name)
     {
-        var root = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(programs)) ?? "/";
+        var root = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(binDirectory)) ?? "/";
         string[] candidates = ["lib", "lib/postgresql", "lib64", "lib64/pgsql"];
         return candidates.Any(candidate => File.Exists(Path.Combine(root, candidate, name + ".so")));
     }

@@ -13,7 +13,7 @@ namespace Dcp.Workload.Database;
 public sealed class ScratchCockroach : IWorkloadDatabase
 {
     private const string Database = "defaultdb";
-    private const string CertifiedFile = "certified";
+    private const string CertificatesReadyFile = "certified";
 
     /// <summary>A node may reject <c>cockroach init</c> for a while after its port opens.</summary>
     private const int InitAttempts = 20;
@@ -93,12 +93,16 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     /// <summary>The first node generates the certificates for all of them.</summary>
     private async Task StartNodesAsync(CancellationToken cancellation)
     {
-        const string run = "exec \"$@\"";
-        var certify = $"set -e\n{CockroachPlan.CertificateScript}\ntouch {CertifiedFile}\n{run}";
-        await StartNodeAsync(certify, CockroachPlan.CertificateDirectory);
-        await WaitAsync(_nodes[0], () => File.Exists(Path.Combine(FirstNodeDirectory, CertifiedFile)), cancellation);
+        const string execScript = "exec \"$@\"";
+        var firstNodeScript = $"set -e\n{CockroachPlan.CertificateScript}\ntouch {CertificatesReadyFile}\n{execScript}";
+        await StartNodeAsync(firstNodeScript, CockroachPlan.CertificateDirectory);
+        await WaitAsync(
+            _nodes[0],
+            () => File.Exists(Path.Combine(FirstNodeDirectory, CertificatesReadyFile)),
+            cancellation
+        );
         while (_nodes.Count < CockroachPlan.Addresses.Count)
-            await StartNodeAsync(run, Path.Combine(FirstNodeDirectory, CockroachPlan.CertificateDirectory));
+            await StartNodeAsync(execScript, Path.Combine(FirstNodeDirectory, CockroachPlan.CertificateDirectory));
         for (var node = 0; node < _nodes.Count; node++)
         {
             var address = CockroachPlan.Addresses[node];
@@ -106,7 +110,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         }
     }
 
-    private async Task StartNodeAsync(string script, string certificates)
+    private async Task StartNodeAsync(string script, string certificateDirectory)
     {
         string[] command =
         [
@@ -115,7 +119,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
             script,
             "dcp-cockroach",
             _program.Path,
-            .. _plan.StartArguments(_nodes.Count, certificates),
+            .. _plan.StartArguments(_nodes.Count, certificateDirectory),
         ];
 
         // A scratch cluster should not send telemetry.
@@ -199,12 +203,12 @@ public sealed class ScratchCockroach : IWorkloadDatabase
 
     private Uri CreateUri(string user, string password, IReadOnlyList<string> hosts)
     {
-        var authority = Uri.EscapeDataString(
+        var caFile = Uri.EscapeDataString(
             Path.Combine(FirstNodeDirectory, CockroachPlan.CertificateDirectory, "ca.crt")
         );
         var loadBalancing = hosts.Count > 1 ? "&load_balance_hosts=random" : "";
         return new Uri(
-            $"postgresql:///{Database}?user={user}&password={password}&host={string.Join(',', hosts)}&port={Port}&sslmode=verify-full&sslrootcert={authority}{loadBalancing}"
+            $"postgresql:///{Database}?user={user}&password={password}&host={string.Join(',', hosts)}&port={Port}&sslmode=verify-full&sslrootcert={caFile}{loadBalancing}"
         );
     }
 }

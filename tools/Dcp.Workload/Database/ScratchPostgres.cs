@@ -12,7 +12,7 @@ namespace Dcp.Workload.Database;
 /// </summary>
 public sealed class ScratchPostgres : IWorkloadDatabase
 {
-    private const string Admin = "postgres";
+    private const string AdminUser = "postgres";
 
     // Records statement statistics, and ships with the distribution's packages.
     private const string StatementsExtension = "pg_stat_statements";
@@ -23,7 +23,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     // $1 is the bin directory, and the rest are arguments for postgres. The superuser's password is read from the file
     // pw.
-    private const string InitAndRun = """
+    private const string StartScript = """
         "$1/initdb" -D data -U postgres -A scram-sha-256 --pwfile=pw -E UTF8 --no-locale --no-sync >initdb.log 2>&1 || { cat initdb.log; exit 1; }
         rm pw
         bin=$1
@@ -38,14 +38,14 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     private ScratchPostgres(
         GuardedProcess process,
         ScratchPostgresOptions options,
-        string programs,
+        string binDirectory,
         int port,
         string adminPassword
     )
     {
         _process = process;
         _database = options.Database;
-        ProgramDirectory = programs;
+        ProgramDirectory = binDirectory;
         Port = port;
         User = options.User;
         UserPassword = NewPassword();
@@ -75,7 +75,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     public Uri UserUri => CreateUri(User, UserPassword, _database);
 
-    public Uri AdminUri => CreateUri(Admin, AdminPassword, _database);
+    public Uri AdminUri => CreateUri(AdminUser, AdminPassword, _database);
 
     public int Pid => _process.Pid;
 
@@ -86,12 +86,12 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     /// </exception>
     public static async Task<ScratchPostgres> StartAsync(ScratchPostgresOptions options, CancellationToken cancellation)
     {
-        var programs = options.ProgramDirectory ?? PostgresPrograms.FindDirectory();
+        var binDirectory = options.ProgramDirectory ?? PostgresPrograms.FindDirectory();
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await StartOnceAsync(options, programs, cancellation);
+                return await StartOnceAsync(options, binDirectory, cancellation);
             }
             catch (DatabaseUnavailableException e)
                 when (attempt < PortAttempts && e.Message.Contains("Address already in use", StringComparison.Ordinal))
@@ -104,12 +104,16 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     /// <summary>
     /// The first call saves the database's contents, and later calls restore them. No client may be connected.
     /// </summary>
-    public async Task RestoreAsync(CancellationToken cancellation)
+    public async Task SaveOrRestoreAsync(CancellationToken cancellation)
     {
-        var (database, saved) = (SqlName.Quote(_database), SqlName.Quote($"{_database} saved"));
+        var (database, template) = (SqlName.Quote(_database), SqlName.Quote($"{_database} saved"));
         string[] commands = _isSaved
-            ? [$"DROP DATABASE {database}", $"CREATE DATABASE {database} TEMPLATE {saved} OWNER {SqlName.Quote(User)}"]
-            : [$"CREATE DATABASE {saved} TEMPLATE {database} ALLOW_CONNECTIONS false"];
+            ?
+            [
+                $"DROP DATABASE {database}",
+                $"CREATE DATABASE {database} TEMPLATE {template} OWNER {SqlName.Quote(User)}",
+            ]
+            : [$"CREATE DATABASE {template} TEMPLATE {database} ALLOW_CONNECTIONS false"];
         await ExecuteAsync("postgres", commands, cancellation);
         _isSaved = true;
     }
@@ -118,7 +122,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private static async Task<ScratchPostgres> StartOnceAsync(
         ScratchPostgresOptions options,
-        string programs,
+        string binDirectory,
         CancellationToken cancellation
     )
     {
@@ -137,18 +141,18 @@ public sealed class ScratchPostgres : IWorkloadDatabase
                 File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
 
-        List<string> command = ["sh", "-c", InitAndRun, "dcp-postgres", programs];
-        var hasStatements = PostgresPrograms.HasExtension(programs, StatementsExtension);
-        foreach (var (name, value) in CreateSettings(options, port, hasStatements))
+        List<string> command = ["sh", "-c", StartScript, "dcp-postgres", binDirectory];
+        var hasStatStatements = PostgresPrograms.HasExtension(binDirectory, StatementsExtension);
+        foreach (var (name, value) in CreateSettings(options, port, hasStatStatements))
             command.AddRange(["-c", $"{name}={value}"]);
 
         // QUIT stops PostgreSQL without a shutdown checkpoint, which is fine for a scratch directory.
         var process = await GuardedProcess.StartAsync(directory, account, "QUIT", TimeSpan.FromSeconds(10), command);
-        ScratchPostgres postgres = new(process, options, programs, port, adminPassword);
+        ScratchPostgres postgres = new(process, options, binDirectory, port, adminPassword);
         try
         {
             await postgres.PrepareAsync(cancellation);
-            if (hasStatements)
+            if (hasStatStatements)
                 await postgres.ExecuteAsync(
                     postgres._database,
                     [$"CREATE EXTENSION {StatementsExtension}"],
@@ -166,10 +170,10 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     private static SortedDictionary<string, string> CreateSettings(
         ScratchPostgresOptions options,
         int port,
-        bool hasStatements
+        bool hasStatStatements
     )
     {
-        var onOff = options.Durable ? "on" : "off";
+        var durability = options.Durable ? "on" : "off";
         SortedDictionary<string, string> settings = new(StringComparer.Ordinal)
         {
             ["listen_addresses"] = "127.0.0.1",
@@ -182,9 +186,9 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             ["shared_buffers"] = $"{options.SharedBuffersMb}MB",
             ["max_wal_size"] = "4GB",
             ["checkpoint_timeout"] = "15min",
-            ["fsync"] = onOff,
-            ["synchronous_commit"] = onOff,
-            ["full_page_writes"] = onOff,
+            ["fsync"] = durability,
+            ["synchronous_commit"] = durability,
+            ["full_page_writes"] = durability,
             ["password_encryption"] = "scram-sha-256",
             ["logging_collector"] = "off",
             ["log_min_messages"] = "warning",
@@ -196,7 +200,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             ["track_io_timing"] = "on",
             ["track_wal_io_timing"] = "on",
         };
-        if (hasStatements)
+        if (hasStatStatements)
             settings["shared_preload_libraries"] = StatementsExtension;
         foreach (var (name, value) in options.Settings)
             settings[name] = value;
@@ -225,7 +229,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         {
             Host = Host,
             Port = Port,
-            Username = Admin,
+            Username = AdminUser,
             Password = AdminPassword,
             Database = database,
             ApplicationName = "dcp setup",

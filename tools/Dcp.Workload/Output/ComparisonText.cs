@@ -10,7 +10,7 @@ namespace Dcp.Workload.Output;
 /// </summary>
 internal static class ComparisonText
 {
-    private static readonly (string Title, Func<OperationStats, MetricSummary> Figure)[] Latencies =
+    private static readonly (string Title, Func<OperationStats, MetricSummary> Metric)[] Latencies =
     [
         ("mean", o => o.MeanMs),
         ("p95", o => o.P95Ms),
@@ -21,19 +21,19 @@ internal static class ComparisonText
     /// <param name="width">Terminal width, for wrapping.</param>
     public static string Format(ComparisonResult result, int width)
     {
-        var rounds = result.Rounds == 1 ? "one round" : $"median (lowest–highest) of {result.Rounds} rounds";
+        var roundsText = result.Rounds == 1 ? "one round" : $"median (lowest–highest) of {result.Rounds} rounds";
         List<string> parts = [];
         if (result.Partial is not null)
             parts.Add(TextWidth.Wrap($"partial: {result.Partial}", width) + "\n");
         if (result.Findings.Count > 0)
             parts.Add(string.Concat(result.Findings.Select(finding => TextWidth.Wrap(finding, width) + "\n")));
         if (result.Levels.Count > 0)
-            parts.AddRange(FormatLevels(result, rounds, width));
+            parts.AddRange(FormatLevels(result, roundsText, width));
         else
         {
-            parts.Add($">>> targets: {rounds}\n{FormatTargets(result, width)}");
+            parts.Add($">>> targets: {roundsText}\n{FormatTargets(result, width)}");
             parts.AddRange(
-                Latencies.Select(l => $">>> {l.Title} (ms): {rounds}\n{FormatOperations(result, l.Figure, width)}")
+                Latencies.Select(l => $">>> {l.Title} (ms): {roundsText}\n{FormatOperations(result, l.Metric, width)}")
             );
         }
 
@@ -45,12 +45,12 @@ internal static class ComparisonText
     {
         if (run.Result is null)
             return $"{run.Label}: {run.Failure}";
-        var partial = run.Failure is null ? "" : $" (excluded from the results: {run.Failure})";
+        var failureNote = run.Failure is null ? "" : $" (excluded from the results: {run.Failure})";
         var result = run.Result;
         var cycle = result.Operations.First(o => o.Id == OperationNames.Cycle);
         var errors = result.Errors.Sum(e => e.Count);
         return $"{run.Label}: {Numbers.Short(RunMetrics.CyclesPerSecond(result))} cycles/s, mean {Numbers.Latency(cycle.MeanMs)}, "
-            + $"p99 {Numbers.Latency(cycle.P99Ms)}, {(errors == 0 ? "no errors" : Numbers.Count(errors, "error"))}{partial}";
+            + $"p99 {Numbers.Latency(cycle.P99Ms)}, {(errors == 0 ? "no errors" : Numbers.Count(errors, "error"))}{failureNote}";
     }
 
     private static string FormatTargets(ComparisonResult result, int width)
@@ -83,13 +83,13 @@ internal static class ComparisonText
         );
     }
 
-    private static IEnumerable<string> FormatLevels(ComparisonResult result, string rounds, int width)
+    private static IEnumerable<string> FormatLevels(ComparisonResult result, string roundsText, int width)
     {
-        yield return $">>> cycles/s by number of clients: {rounds}\n{Table(t => t.CyclesPerSecond, c => c.DescribeAmount())}";
-        yield return $">>> p99 cycle latency (ms) by number of clients: {rounds}\n"
+        yield return $">>> cycles/s by number of clients: {roundsText}\n{Table(t => t.CyclesPerSecond, c => c.DescribeAmount())}";
+        yield return $">>> p99 cycle latency (ms) by number of clients: {roundsText}\n"
             + $"{Table(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.DescribeTime())}";
 
-        string Table(Func<TargetStats, MetricSummary?> metric, Func<Change, string> words) =>
+        string Table(Func<TargetStats, MetricSummary?> metric, Func<Change, string> describeChange) =>
             OutlineTable.Format(
                 Columns(result, "Clients"),
                 [
@@ -97,7 +97,9 @@ internal static class ComparisonText
                         (IReadOnlyList<string>)
                             [
                                 Numbers.Whole(level.Connections),
-                                .. level.Targets.SelectMany((t, index) => FormatCells(metric(t), index, words)),
+                                .. level.Targets.SelectMany(
+                                    (t, index) => FormatCells(metric(t), index, describeChange)
+                                ),
                             ]
                     ),
                 ],
@@ -133,15 +135,21 @@ internal static class ComparisonText
             target.Operations.FirstOrDefault(o => o.Id == id) is OperationStats stats ? metric(stats) : null;
     }
 
-    private static Column[] Columns(ComparisonResult result, string first) =>
+    private static Column[] Columns(ComparisonResult result, string firstHeading) =>
         [
-            new(first, IsNumber: false),
+            new(firstHeading, IsNumber: false),
             new(result.Targets[0].Name),
             .. result.Targets.Skip(1).SelectMany(t => new Column[] { new(t.Name), new("Difference") }),
         ];
 
-    private static IEnumerable<string> FormatCells(MetricSummary? metric, int index, Func<Change, string> words) =>
-        index == 0 ? [FormatCell(metric)] : [FormatCell(metric), metric?.Change is { } change ? words(change) : ""];
+    private static IEnumerable<string> FormatCells(
+        MetricSummary? metric,
+        int index,
+        Func<Change, string> describeChange
+    ) =>
+        index == 0
+            ? [FormatCell(metric)]
+            : [FormatCell(metric), metric?.Change is { } change ? describeChange(change) : ""];
 
     private static string FormatCell(MetricSummary? metric) =>
         metric switch

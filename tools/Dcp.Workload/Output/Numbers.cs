@@ -10,7 +10,7 @@ internal static class Numbers
     public static string Whole(double value) =>
         Math.Round(value, MidpointRounding.AwayFromZero).ToString("#,0", Culture);
 
-    public static string Decimals(double value) => value.ToString("N2", Culture);
+    public static string TwoDecimals(double value) => value.ToString("N2", Culture);
 
     /// <summary>
     /// Rounds to two or three significant digits, or to a whole number: <c>0.42</c>, <c>42.1</c>, <c>4,210</c>.

@@ -8,14 +8,14 @@ namespace Dcp.Workload.Output;
 /// </summary>
 internal sealed class OperationColumn
 {
-    private readonly Func<PeriodRow, object> _value;
+    private readonly Func<PeriodRow, object> _getValue;
 
-    private OperationColumn(string? heading, string csvName, Func<PeriodRow, object> value, bool isPerPeriod = false)
+    private OperationColumn(string? heading, string csvName, Func<PeriodRow, object> getValue, bool isPerPeriod = false)
     {
         Heading = heading;
         CsvName = csvName;
         IsPerPeriod = isPerPeriod;
-        _value = value;
+        _getValue = getValue;
     }
 
     /// <summary>All CSV columns. The first one does not appear in tables.</summary>
@@ -55,7 +55,7 @@ internal sealed class OperationColumn
     public string FormatCsv(PeriodRow row) => Format(row, "F0", "F2");
 
     private string Format(PeriodRow row, string integerFormat, string decimalFormat) =>
-        _value(row) switch
+        _getValue(row) switch
         {
             double value => value.ToString(decimalFormat, CultureInfo.InvariantCulture),
             IFormattable value => value.ToString(integerFormat, CultureInfo.InvariantCulture),

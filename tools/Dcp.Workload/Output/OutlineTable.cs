@@ -26,26 +26,26 @@ internal static class OutlineTable
         ];
         if (width is not int limit || GetTotalWidth(widths) <= limit)
             return Format(columns, rows, widths);
-        List<int> fitting = [0];
+        List<int> partColumns = [0];
         List<string> tables = [];
         for (var column = 1; column < columns.Count; column++)
         {
-            if (fitting.Count > 1 && GetTotalWidth([.. fitting.Append(column).Select(i => widths[i])]) > limit)
+            if (partColumns.Count > 1 && GetTotalWidth([.. partColumns.Append(column).Select(i => widths[i])]) > limit)
             {
-                tables.Add(Pick());
-                fitting = [0];
+                tables.Add(FormatPart());
+                partColumns = [0];
             }
 
-            fitting.Add(column);
+            partColumns.Add(column);
         }
 
-        return string.Concat([.. tables, Pick()]);
+        return string.Concat([.. tables, FormatPart()]);
 
-        string Pick() =>
+        string FormatPart() =>
             Format(
-                [.. fitting.Select(i => columns[i])],
-                [.. rows.Select(row => (IReadOnlyList<string>)[.. fitting.Select(i => row[i])])],
-                [.. fitting.Select(i => widths[i])]
+                [.. partColumns.Select(i => columns[i])],
+                [.. rows.Select(row => (IReadOnlyList<string>)[.. partColumns.Select(i => row[i])])],
+                [.. partColumns.Select(i => widths[i])]
             );
     }
 

@@ -22,19 +22,19 @@ internal static class RunBrief
             result.Operations.Select(operation => PeriodRow.FromRun(operation, elapsed)),
             width
         );
-        var options = result.Options.Where(option => !DefaultValues.Contains(option.Value)).Select(Name);
+        var options = result.Options.Where(option => !DefaultValues.Contains(option.Value)).Select(FormatPair);
         var parameters = SimpleTable.Format(
             [new("Parameter", IsNumber: false), new("Value", IsNumber: false)],
             [
                 ["connected to", result.Uri],
                 ["options", string.Join(", ", options)],
-                ["arguments", string.Join(", ", result.Arguments.Select(Name))],
+                ["arguments", string.Join(", ", result.Arguments.Select(FormatPair))],
             ],
             width
         );
         return $"{TextWidth.Wrap(heading, width)}\n\n{operations}\n{parameters}";
 
-        static string Name(KeyValuePair<string, string> pair) =>
+        static string FormatPair(KeyValuePair<string, string> pair) =>
             $"{pair.Key.Replace('_', ' ')} {(pair.Value is "true" or "false" ? pair.Value == "true" ? "yes" : "no" : pair.Value)}";
     }
 }

@@ -19,8 +19,8 @@ internal static class RunExtraMetrics
         [
             ["server", result.ServerVersion],
             ["workers", Numbers.Count(result.Workers, "process", "processes")],
-            ["cycles/s, wall clock", Numbers.Decimals(cycles / seconds)],
-            ["operations/s, wall clock", Numbers.Decimals(operations / seconds)],
+            ["cycles/s, wall clock", Numbers.TwoDecimals(cycles / seconds)],
+            ["operations/s, wall clock", Numbers.TwoDecimals(operations / seconds)],
             ["connections opened", Numbers.Whole(result.Connect.Count)],
             ["connect time (ms)", Describe(result.Connect)],
             ["wait for a pooled server (ms)", Describe(result.PoolWait)],
@@ -39,16 +39,16 @@ internal static class RunExtraMetrics
         return SimpleTable.Format([new("Measure", IsNumber: false), new("Value", IsNumber: false)], rows, width);
     }
 
-    private static string Describe(OperationResult connect) =>
-        $"mean {Numbers.Decimals(connect.MeanMs)}, p50 {Numbers.Decimals(connect.P50Ms)}, "
-        + $"p95 {Numbers.Decimals(connect.P95Ms)}, "
-        + $"p99 {Numbers.Decimals(connect.P99Ms)}, max {Numbers.Decimals(connect.MaxMs)}";
+    private static string Describe(OperationResult latency) =>
+        $"mean {Numbers.TwoDecimals(latency.MeanMs)}, p50 {Numbers.TwoDecimals(latency.P50Ms)}, "
+        + $"p95 {Numbers.TwoDecimals(latency.P95Ms)}, "
+        + $"p99 {Numbers.TwoDecimals(latency.P99Ms)}, max {Numbers.TwoDecimals(latency.MaxMs)}";
 
     private static string Describe(PoolWait? wait)
     {
         if (wait is null)
             return "unknown (needs --console)";
         var mean = wait.Assignments == 0 ? 0 : wait.TotalMs / wait.Assignments;
-        return $"mean {Numbers.Decimals(mean)}, {Numbers.Whole(wait.Assignments)} assignments";
+        return $"mean {Numbers.TwoDecimals(mean)}, {Numbers.Whole(wait.Assignments)} assignments";
     }
 }

@@ -35,28 +35,28 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         2.086,
     ];
 
-    /// <param name="before">The baseline's value in each round.</param>
+    /// <param name="baselineValues">The baseline's value in each round.</param>
     /// <param name="noise">Run-to-run variation (0.08 is 8 %). A smaller difference is not significant.</param>
     /// <param name="doubt">A reason not to compare that does not depend on the values.</param>
     /// <returns>Null when there is nothing to compare.</returns>
     public static Change? Compare(
-        IReadOnlyList<double> before,
-        IReadOnlyList<double> after,
+        IReadOnlyList<double> baselineValues,
+        IReadOnlyList<double> targetValues,
         double noise,
         Doubt doubt = Doubt.None
     )
     {
         if (
-            RoundStats.FromValues(before) is not { Low: > 0 } first
-            || RoundStats.FromValues(after) is not { Low: > 0 } other
+            RoundStats.FromValues(baselineValues) is not { Low: > 0 } baseline
+            || RoundStats.FromValues(targetValues) is not { Low: > 0 } target
         )
             return null;
-        var ratio = other.Median / first.Median;
-        if (before.Count == 1 || after.Count == 1)
+        var ratio = target.Median / baseline.Median;
+        if (baselineValues.Count == 1 || targetValues.Count == 1)
             return new Change(ratio, null, null, doubt != Doubt.None ? doubt : Doubt.OneRound);
-        var (low, high) = ConfidenceInterval(before, after);
+        var (low, high) = ConfidenceInterval(baselineValues, targetValues);
         var isNoise =
-            (other.Low <= first.High && first.Low <= other.High)
+            (target.Low <= baseline.High && baseline.Low <= target.High)
             || (low <= 1 && high >= 1)
             || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, MinDifference);
         if (doubt == Doubt.None && isNoise)
@@ -66,7 +66,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
 
     /// <summary>Variation among identical runs, highest relative to lowest (0.08 is 8 %).</summary>
     public static double GetVariation(IEnumerable<double> identicalRuns) =>
-        RoundStats.FromValues([.. identicalRuns]) is { Low: > 0 } figure ? (figure.High / figure.Low) - 1 : 0;
+        RoundStats.FromValues([.. identicalRuns]) is { Low: > 0 } stats ? (stats.High / stats.Low) - 1 : 0;
 
     public Verdict GetVerdict(bool isLessBetter) =>
         Doubt != Doubt.None ? Report.Verdict.Same
@@ -93,7 +93,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         return from == to ? null : $"{from}–{to} {unit}";
     }
 
-    private string Describe(string noun, string times)
+    private string Describe(string noun, string multipleText)
     {
         return Doubt switch
         {
@@ -103,35 +103,38 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
             Doubt.Noise => "not significant",
             _ => Ratio switch
             {
-                >= 2 => $"{Numbers.Short(Ratio)} {times}",
+                >= 2 => $"{Numbers.Short(Ratio)} {multipleText}",
                 >= 1 => $"{Percent(Ratio - 1)} % more {noun}".TrimEnd(),
                 _ => $"{Percent(1 - Ratio)} % less {noun}".TrimEnd(),
             },
         };
 
-        static string Percent(double part) =>
-            part is > 0.99 and < 1 ? Numbers.Short(100 * part) : Numbers.Whole(100 * part);
+        static string Percent(double fraction) =>
+            fraction is > 0.99 and < 1 ? Numbers.Short(100 * fraction) : Numbers.Whole(100 * fraction);
     }
 
     /// <summary>
     /// Welch's confidence interval for the ratio of two geometric means. It does not assume equal variances.
     /// </summary>
     private static (double Low, double High) ConfidenceInterval(
-        IReadOnlyList<double> before,
-        IReadOnlyList<double> after
+        IReadOnlyList<double> baselineValues,
+        IReadOnlyList<double> targetValues
     )
     {
-        var (firstMean, firstError) = Moments(before);
-        var (otherMean, otherError) = Moments(after);
-        var error = firstError + otherError;
+        var (baselineMean, baselineError) = Moments(baselineValues);
+        var (targetMean, targetError) = Moments(targetValues);
+        var error = baselineError + targetError;
         if (error == 0)
-            return (Math.Exp(otherMean - firstMean), Math.Exp(otherMean - firstMean));
+            return (Math.Exp(targetMean - baselineMean), Math.Exp(targetMean - baselineMean));
         var degreesOfFreedom =
             error
             * error
-            / ((firstError * firstError / (before.Count - 1)) + (otherError * otherError / (after.Count - 1)));
+            / (
+                (baselineError * baselineError / (baselineValues.Count - 1))
+                + (targetError * targetError / (targetValues.Count - 1))
+            );
         var margin = Quantile((int)(degreesOfFreedom + 1e-9)) * Math.Sqrt(error);
-        return (Math.Exp(otherMean - firstMean - margin), Math.Exp(otherMean - firstMean + margin));
+        return (Math.Exp(targetMean - baselineMean - margin), Math.Exp(targetMean - baselineMean + margin));
     }
 
     /// <summary>Mean of the logarithms, and its squared standard error.</summary>

@@ -9,14 +9,14 @@ namespace Dcp.Workload.Report;
 /// </summary>
 internal static class ConcurrentRuns
 {
-    private static readonly ResultMerger s_sum = new(Enumerable.Sum);
+    private static readonly ResultMerger s_merger = new(Enumerable.Sum);
 
     public static IReadOnlyList<RunResult> MergeAll(IReadOnlyList<RunResult> runs)
     {
         List<List<RunResult>> groups = [];
         foreach (var run in runs.OrderBy(run => run.StartTime))
         {
-            if (groups.FirstOrDefault(others => others.All(other => IsConcurrentWith(other, run))) is { } matching)
+            if (groups.FirstOrDefault(others => others.All(other => AreConcurrent(other, run))) is { } matching)
                 matching.Add(run);
             else
                 groups.Add([run]);
@@ -26,16 +26,16 @@ internal static class ConcurrentRuns
     }
 
     /// <summary>True if the runs did the same work and overlapped for at least half of the shorter one.</summary>
-    private static bool IsConcurrentWith(RunResult left, RunResult other)
+    private static bool AreConcurrent(RunResult left, RunResult right)
     {
-        var overlap = Min(left.EndTime, other.EndTime) - Max(left.StartTime, other.StartTime);
-        var shorter = Math.Min(RunMetrics.Seconds(left), RunMetrics.Seconds(other));
+        var overlap = Min(left.EndTime, right.EndTime) - Max(left.StartTime, right.StartTime);
+        var shorter = Math.Min(RunMetrics.Seconds(left), RunMetrics.Seconds(right));
         return shorter > 0
             && overlap.TotalSeconds >= shorter / 2
             && (left.Workload, left.Target, left.Round, left.IsControl)
-                == (other.Workload, other.Target, other.Round, other.IsControl)
+                == (right.Workload, right.Target, right.Round, right.IsControl)
             && left.Levels.Select(level => level.Connections)
-                .SequenceEqual(other.Levels.Select(level => level.Connections));
+                .SequenceEqual(right.Levels.Select(level => level.Connections));
     }
 
     private static RunResult Merge(List<RunResult> parts)
@@ -52,11 +52,11 @@ internal static class ConcurrentRuns
             StartTime = start,
             EndTime = Mean(parts.Select(part => part.EndTime)),
             Partial = parts.Select(part => part.Partial).FirstOrDefault(partial => partial is not null),
-            Operations = s_sum.MergeByOperation(parts.SelectMany(part => part.Operations)),
-            Connect = s_sum.Merge(parts.Select(part => part.Connect))!,
-            Lag = s_sum.Merge(parts.Select(part => part.Lag)),
-            First = s_sum.Merge(parts.Select(part => part.First)),
-            Late = s_sum.Merge(parts.Select(part => part.Late)),
+            Operations = s_merger.MergeByOperation(parts.SelectMany(part => part.Operations)),
+            Connect = s_merger.Merge(parts.Select(part => part.Connect))!,
+            Lag = s_merger.Merge(parts.Select(part => part.Lag)),
+            First = s_merger.Merge(parts.Select(part => part.First)),
+            Late = s_merger.Merge(parts.Select(part => part.Late)),
             Levels = [.. first.Levels.Select((_, index) => MergeLevel([.. parts.Select(part => part.Levels[index])]))],
             Errors = ResultMerger.Merge(parts.SelectMany(part => part.Errors)),
             Retries = parts.Sum(part => part.Retries),
@@ -77,7 +77,7 @@ internal static class ConcurrentRuns
             Connections = levels.Sum(level => level.Connections),
             StartTime = Mean(levels.Select(level => level.StartTime)),
             EndTime = Mean(levels.Select(level => level.EndTime)),
-            Operations = s_sum.MergeByOperation(levels.SelectMany(level => level.Operations)),
+            Operations = s_merger.MergeByOperation(levels.SelectMany(level => level.Operations)),
             Errors = ResultMerger.Merge(levels.SelectMany(level => level.Errors)),
             Retries = levels.Sum(level => level.Retries),
             Reconnects = levels.Sum(level => level.Reconnects),
@@ -108,7 +108,7 @@ internal static class ConcurrentRuns
     private static DateTimeOffset Mean(IEnumerable<DateTimeOffset> times) =>
         new((long)times.Average(time => time.UtcTicks), TimeSpan.Zero);
 
-    private static DateTimeOffset Min(DateTimeOffset left, DateTimeOffset other) => left < other ? left : other;
+    private static DateTimeOffset Min(DateTimeOffset left, DateTimeOffset right) => left < right ? left : right;
 
-    private static DateTimeOffset Max(DateTimeOffset left, DateTimeOffset other) => left > other ? left : other;
+    private static DateTimeOffset Max(DateTimeOffset left, DateTimeOffset right) => left > right ? left : right;
 }

@@ -32,7 +32,7 @@ public static class Findings
             return FixedRate.GetFindings(group);
         var busy = RunValidity.DescribeBusyMachine(group);
         List<string?> all = [busy, DescribeFailures(group)];
-        foreach (var other in busy is null ? group.Others : [])
+        foreach (var other in busy is null ? group.ComparedTargets : [])
         {
             all.Add(DescribeResult(group, other) ?? Headline(group, other));
             if (GetChanges(group, other) is { Throughput.Doubt: Doubt.None })
@@ -42,7 +42,7 @@ public static class Findings
         all.AddRange(RunValidity.GetFindings(group));
         if (group.IsComparison)
             all.Add(DescribeNoise(group));
-        foreach (var other in group.Others)
+        foreach (var other in group.ComparedTargets)
             all.AddRange([FormatNumbers(group, other), .. busy is null ? DescribeDetails(group, other) : []]);
         return [.. all.OfType<string>().Where(sentence => sentence.Length > 0).Distinct()];
     }
@@ -56,12 +56,12 @@ public static class Findings
         static string? Describe(TargetRuns target)
         {
             var errors = target.Rounds.Sum(run => run.Errors.Sum(error => error.Count));
-            var lost = target.Rounds.Sum(run => run.Reconnects);
-            if (errors == 0 && lost == 0)
+            var lostConnections = target.Rounds.Sum(run => run.Reconnects);
+            if (errors == 0 && lostConnections == 0)
                 return null;
             var worst = target.Failures is { } failures ? $"; {failures}" : "";
             return $"{Numbers.Count(errors, "failed operation")} and "
-                + $"{Numbers.Count(lost, "lost connection")} {target.Phrase}{worst}";
+                + $"{Numbers.Count(lostConnections, "lost connection")} {target.Phrase}{worst}";
         }
     }
 
@@ -94,22 +94,22 @@ public static class Findings
     {
         if (GetChanges(group, other) is not { Throughput.Doubt: not Doubt.Few } changes)
             return null;
-        var first = group.Baseline;
-        var connections = $"With {Numbers.Count(first.Rounds[0].Connections, "connection")}";
+        var baseline = group.Baseline;
+        var connections = $"With {Numbers.Count(baseline.Rounds[0].Connections, "connection")}";
         if (changes.Throughput.Doubt == Doubt.Failed)
-            return DescribeConflicts(first, other)
-                ?? DescribeConflicts(other, first)
-                ?? $"The runs {first.Phrase} and {other.Phrase} are not compared, because too many operations "
+            return DescribeConflicts(baseline, other)
+                ?? DescribeConflicts(other, baseline)
+                ?? $"The runs {baseline.Phrase} and {other.Phrase} are not compared, because too many operations "
                     + "failed.";
         if (changes.Throughput.Doubt == Doubt.OneRound)
             return "One round cannot show a statistically significant difference. 'dcp workload compare' runs several.";
-        var (before, after) = (first.Cycle!.P99Ms, other.Cycle!.P99Ms);
+        var (before, after) = (baseline.Cycle!.P99Ms, other.Cycle!.P99Ms);
         var tail =
             $"the 99th percentile latency was {Numbers.RoundedLatency(after)} instead of {Numbers.RoundedLatency(before)}";
         var isTailSignificant = changes.Tail.Doubt == Doubt.None;
         if (changes.Throughput.Doubt == Doubt.None)
             return $"{connections}, the database did {changes.Throughput.DescribeAmount("work")} "
-                + $"{DescribeAgainstBaseline(first, other, changes.Throughput)}"
+                + $"{DescribeAgainstBaseline(baseline, other, changes.Throughput)}"
                 + (
                     isTailSignificant ? $", and {tail}." : ". The 99th percentile latency did not differ significantly."
                 );
@@ -119,10 +119,10 @@ public static class Findings
                 + " Throughput did not differ significantly.";
         return isTailSignificant
             ? $"{connections}, throughput did not differ significantly, but {other.Phrase} {tail}."
-            : $"{connections}, there was no significant difference between the runs {first.Phrase} and {other.Phrase}.";
+            : $"{connections}, there was no significant difference between the runs {baseline.Phrase} and {other.Phrase}.";
     }
 
-    /// <summary>The findings that add something to the tiles at the top of the page.</summary>
+    /// <summary>The findings that the tiles at the top of the page do not already show.</summary>
     internal static IEnumerable<string> GetNotes(RunGroup group, TargetRuns other) =>
         new[] { DescribeResources(group, other), DescribeRegressions(group, other) }.OfType<string>();
 
@@ -141,15 +141,15 @@ public static class Findings
     {
         if (GetChanges(group, other) is not { Throughput.Doubt: not (Doubt.Failed or Doubt.Few) } changes)
             return "";
-        var first = group.Baseline;
-        var (before, after) = (first.Cycle!, other.Cycle!);
-        var range = changes.Throughput.FormatInterval() is { } ci
-            ? $" (95 % confidence interval of the difference: {ci})"
+        var baseline = group.Baseline;
+        var (before, after) = (baseline.Cycle!, other.Cycle!);
+        var range = changes.Throughput.FormatInterval() is { } interval
+            ? $" (95 % confidence interval of the difference: {interval})"
             : "";
         var mean = changes.Mean.Doubt == Doubt.OneRound ? "" : $" ({changes.Mean.DescribeTime()})";
-        return $"Throughput was {Numbers.Short(Throughput(first))} cycles per second {first.Phrase} and "
+        return $"Throughput was {Numbers.Short(Throughput(baseline))} cycles per second {baseline.Phrase} and "
             + $"{Numbers.Short(Throughput(other))} {other.Phrase}{range}. "
-            + $"A cycle took {Numbers.Latency(before.MeanMs)} on average {first.Phrase} and "
+            + $"A cycle took {Numbers.Latency(before.MeanMs)} on average {baseline.Phrase} and "
             + $"{Numbers.Latency(after.MeanMs)} {other.Phrase}{mean}. "
             + $"The 99th percentiles were {Numbers.Latency(before.P99Ms)} and {Numbers.Latency(after.P99Ms)}.";
     }
@@ -164,26 +164,28 @@ public static class Findings
             : null;
 
     /// <summary>Names the baseline too, unless it is the direct connection.</summary>
-    private static string DescribeAgainstBaseline(TargetRuns first, TargetRuns other, Change throughput) =>
-        first.Name == RunGroup.DirectTarget
+    private static string DescribeAgainstBaseline(TargetRuns baseline, TargetRuns other, Change throughput) =>
+        baseline.Name == RunGroup.DirectTarget
             ? other.Phrase
-            : $"{other.Phrase} {(throughput.Ratio >= 2 ? "as" : "than")} {first.Phrase}";
+            : $"{other.Phrase} {(throughput.Ratio >= 2 ? "as" : "than")} {baseline.Phrase}";
 
     /// <summary>
     /// Explains serialization failures and deadlocks that occur mainly at high concurrency. They are a result of the
     /// comparison, not a fault in it.
     /// </summary>
-    private static string? DescribeConflicts(TargetRuns many, TargetRuns few)
+    private static string? DescribeConflicts(TargetRuns failing, TargetRuns healthy)
     {
         if (
-            many.Failures is not { AreTooMany: true, Example.SqlState: "40001" or "40P01" } worst
-            || few.Failures?.ErrorRate > worst.ErrorRate / 5
+            failing.Failures is not { AreTooMany: true, Example.SqlState: "40001" or "40P01" } worst
+            || healthy.Failures?.ErrorRate > worst.ErrorRate / 5
         )
             return null;
-        var others = few.Failures is { } some ? $"{Numbers.Short(100 * some.ErrorRate)} % did" : "none did";
-        return $"{Numbers.Capitalize(many.Phrase)}, {Numbers.Short(100 * worst.ErrorRate)} % of "
+        var others = healthy.Failures is { } healthyFailures
+            ? $"{Numbers.Short(100 * healthyFailures.ErrorRate)} % did"
+            : "none did";
+        return $"{Numbers.Capitalize(failing.Phrase)}, {Numbers.Short(100 * worst.ErrorRate)} % of "
             + $"{RunGroup.GetDisplayName(worst.Operation)} operations failed because other clients had "
-            + $"changed the same rows (SQLSTATE {worst.Example.SqlState}). {Numbers.Capitalize(few.Phrase)}, {others}, "
+            + $"changed the same rows (SQLSTATE {worst.Example.SqlState}). {Numbers.Capitalize(healthy.Phrase)}, {others}, "
             + "because fewer transactions run concurrently. "
             + "Latencies are not compared, because failed transactions are not timed.";
     }
@@ -196,26 +198,26 @@ public static class Findings
             parts.Add($"{cpu.DescribeAmount("CPU")} for the same work");
         if (
             // The pooler always needs some memory, so a small difference is not worth reporting.
-            group.Compare(other, Memory)
+            group.Compare(other, TotalMemory)
                 is { Doubt: Doubt.None, Ratio: < 0.8 or > 1.25 }
-            && group.Baseline.GetStats(Memory) is { } before
-            && other.GetStats(Memory) is { } after
+            && group.Baseline.GetStats(TotalMemory) is { } before
+            && other.GetStats(TotalMemory) is { } after
         )
             parts.Add($"{Numbers.Whole(after.Median)} MB of memory instead of {Numbers.Whole(before.Median)} MB");
         if (parts.Count == 0)
             return null;
-        var first = group.Baseline;
-        var compared = first.Name == RunGroup.DirectTarget ? "" : $", compared with {first.Label}";
-        return $"With {Numbers.Count(first.Rounds[0].Connections, "connection")} {other.Phrase}, the database and the "
+        var baseline = group.Baseline;
+        var compared = baseline.Name == RunGroup.DirectTarget ? "" : $", compared with {baseline.Label}";
+        return $"With {Numbers.Count(baseline.Rounds[0].Connections, "connection")} {other.Phrase}, the database and the "
             + $"pooler together used {Join(parts)}{compared}.";
 
-        static double? Memory(RunResult run) =>
+        static double? TotalMemory(RunResult run) =>
             RunMetrics.Peak(run, MetricTable.DatabaseMemory) + (RunMetrics.Peak(run, MetricTable.PoolerMemory) ?? 0);
     }
 
     private static string? DescribeResources(RunGroup group, TargetRuns other)
     {
-        var first = group.Baseline;
+        var baseline = group.Baseline;
         List<string> parts = [];
         if (Peaks(MetricTable.OpenSessions) is { } sessions && sessions.Before != sessions.After)
             parts.Add(
@@ -236,7 +238,7 @@ public static class Findings
         return parts.Count == 0 ? null : $"The database {Join(parts)}.";
 
         (double Before, double After)? Peaks(string metric) =>
-            GetPeak(first, metric) is { } before && GetPeak(other, metric) is { } after ? (before, after) : null;
+            GetPeak(baseline, metric) is { } before && GetPeak(other, metric) is { } after ? (before, after) : null;
     }
 
     /// <summary>CPU of database and pooler per cycle, so that runs of different lengths are comparable.</summary>
@@ -257,26 +259,26 @@ public static class Findings
     private static string? DescribeColdStart(RunGroup group, TargetRuns other)
     {
         if (
-            group.Compare(other, First) is not { Doubt: Doubt.None or Doubt.Noise } change
-            || group.Baseline.GetStats(First) is not { } before
-            || other.GetStats(First) is not { } after
+            group.Compare(other, FirstCycleP95) is not { Doubt: Doubt.None or Doubt.Noise } change
+            || group.Baseline.GetStats(FirstCycleP95) is not { } before
+            || other.GetStats(FirstCycleP95) is not { } after
         )
             return null;
         return "On a cold start, when all clients begin at once on new sessions, the first cycle took "
             + $"up to {Numbers.Latency(after.Median)} "
             + $"instead of {Numbers.Latency(before.Median)} (95th percentile; {change.DescribeTime()}).";
 
-        static double? First(RunResult run) => run.First?.P95Ms;
+        static double? FirstCycleP95(RunResult run) => run.First?.P95Ms;
     }
 
     private static string? DescribeRegressions(RunGroup group, TargetRuns other)
     {
         var all = (
             from operation in @group.Baseline.Operations
-            from figure in ComparedLatencies
-            let change = @group.Compare(other, operation.Id, figure.Value)
+            from statistic in ComparedLatencies
+            let change = @group.Compare(other, operation.Id, statistic.Value)
             where change is { Doubt: Doubt.None or Doubt.Noise }
-            select (Operation: operation.Id, figure.Name, figure.Value, Change: change)
+            select (Operation: operation.Id, statistic.Name, statistic.Value, Change: change)
         ).ToArray();
         if (all.Length == 0)
             return null;

@@ -49,7 +49,7 @@ internal static class FixedRate
             sentences.Add(busy);
         if (Findings.DescribeFailures(group) is { } failures)
             sentences.Add(failures);
-        foreach (var other in group.Others)
+        foreach (var other in group.ComparedTargets)
         {
             foreach (var (name, percentile) in Percentiles.Where(entry => entry.Name is "p50" or "p99.9"))
             {

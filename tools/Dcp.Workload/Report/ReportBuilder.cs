@@ -12,40 +12,43 @@ public static class ReportBuilder
     /// <summary>
     /// Reads a directory's results and writes the report's files into the same directory; returns the page's path.
     /// </summary>
-    /// <param name="damaged">As in <see cref="ReportDirectory.Read"/>; the page lists the omitted files.</param>
+    /// <param name="fileProblems">As in <see cref="ReportDirectory.Read"/>; the page lists the omitted files.</param>
     /// <exception cref="InvalidDataException">See <see cref="ReportDirectory.Read"/>.</exception>
     /// <exception cref="IOException">The directory cannot be written to.</exception>
-    public static string Write(string directory, ICollection<string>? damaged = null)
+    public static string Write(string directory, ICollection<string>? fileProblems = null)
     {
-        var groups = RunGroup.CreateAll(ReportDirectory.Read(directory, damaged));
-        var path = Path.Combine(directory, ReportDirectory.ReportName);
-        File.WriteAllText(path, Build(groups, damaged ?? []));
-        File.WriteAllText(Path.Combine(directory, ReportDirectory.OperationsName), ReportCsv.FormatOperations(groups));
-        File.WriteAllText(Path.Combine(directory, ReportDirectory.SamplesName), ReportCsv.FormatSamples(groups));
+        var groups = RunGroup.CreateAll(ReportDirectory.Read(directory, fileProblems));
+        var path = Path.Combine(directory, ReportDirectory.ReportFileName);
+        File.WriteAllText(path, Build(groups, fileProblems ?? []));
+        File.WriteAllText(
+            Path.Combine(directory, ReportDirectory.OperationsFileName),
+            ReportCsv.FormatOperations(groups)
+        );
+        File.WriteAllText(Path.Combine(directory, ReportDirectory.SamplesFileName), ReportCsv.FormatSamples(groups));
         var summary = JsonSerializer.Serialize(ReportSummary.From(groups), ReportSummaryJson.Default.ReportSummary);
-        File.WriteAllText(Path.Combine(directory, ReportDirectory.SummaryName), summary + "\n");
+        File.WriteAllText(Path.Combine(directory, ReportDirectory.SummaryFileName), summary + "\n");
         return path;
     }
 
-    private static string Build(IReadOnlyList<RunGroup> groups, ICollection<string> damaged)
+    private static string Build(IReadOnlyList<RunGroup> groups, ICollection<string> fileProblems)
     {
         var title = string.Join(", ", groups.Select(group => group.Workload).Distinct()) + ": dcp report";
         return ReportPage.Render(
             title,
-            $"{damaged.Select(RenderSkipped)}{groups.GroupBy(group => group.Workload).Select((parts, index) => Render([.. parts], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
+            $"{fileProblems.Select(RenderSkipped)}{groups.GroupBy(group => group.Workload).Select((parts, index) => Render([.. parts], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
         );
     }
 
     private static Html RenderSkipped(string problem) => $"""<p class="warning"><b>Skipped:</b> {problem}</p>""";
 
-    /// <param name="parts">The first group is the main subject. Curves and fixed-rate runs become sections.</param>
-    private static Html Render(RunGroup[] parts, string id)
+    /// <param name="groups">The first group is the main subject. Curves and fixed-rate runs become sections.</param>
+    private static Html Render(RunGroup[] groups, string id)
     {
-        var group = parts[0];
+        var group = groups[0];
         IEnumerable<Section?> sections =
         [
-            .. parts.Select((part, index) => LevelsSection.Create(part, $"{id}n{index}")),
-            .. parts.Select((part, index) => RateSection.Create(part, $"{id}r{index}")),
+            .. groups.Select((part, index) => LevelsSection.Create(part, $"{id}n{index}")),
+            .. groups.Select((part, index) => RateSection.Create(part, $"{id}r{index}")),
             PhasesSection.Create(group),
             ComparisonSection.Create(group, id + "l"),
             TimeSection.Create(group, id + "t"),

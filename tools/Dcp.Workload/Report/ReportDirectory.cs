@@ -5,22 +5,24 @@ namespace Dcp.Workload.Report;
 /// <summary>Reads the result files in a directory.</summary>
 public static class ReportDirectory
 {
-    public const string ReportName = "report.html";
-    public const string OperationsName = "report.csv";
-    public const string SamplesName = "report-samples.csv";
-    public const string SummaryName = "report.json";
+    public const string ReportFileName = "report.html";
+    public const string OperationsFileName = "report.csv";
+    public const string SamplesFileName = "report-samples.csv";
+    public const string SummaryFileName = "report.json";
 
     /// <summary>The files of a report. No other file in the directory is ever overwritten.</summary>
-    public static IReadOnlyList<string> FileNames { get; } = [ReportName, OperationsName, SamplesName, SummaryName];
+    public static IReadOnlyList<string> FileNames { get; } =
+    [ReportFileName, OperationsFileName, SamplesFileName, SummaryFileName];
 
     /// <summary>Reads every <c>*.run.json</c> of a directory, in the order of their names.</summary>
     /// <exception cref="InvalidDataException">
     /// The directory is missing or has no results, a file is invalid, or two runs have the same name.
     /// </exception>
-    /// <param name="damaged">
-    /// Receives an error message for each unreadable file, such as one left by a crash. If null, the first one throws.
+    /// <param name="fileProblems">
+    /// Receives an error message for each unreadable file, such as one left by a crash. If null, an unreadable file
+    /// throws.
     /// </param>
-    public static IReadOnlyList<RunResult> Read(string directory, ICollection<string>? damaged = null)
+    public static IReadOnlyList<RunResult> Read(string directory, ICollection<string>? fileProblems = null)
     {
         if (!Directory.Exists(directory))
             throw new InvalidDataException($"{directory}: no such directory.");
@@ -41,14 +43,14 @@ public static class ReportDirectory
                     throw new InvalidDataException($"{file}: duplicate run name '{run.RunName}'.");
                 runs.Add(run);
             }
-            catch (InvalidDataException e) when (damaged is not null)
+            catch (InvalidDataException e) when (fileProblems is not null)
             {
-                damaged.Add(e.Message);
+                fileProblems.Add(e.Message);
             }
         }
 
         if (runs.Count == 0)
-            throw new InvalidDataException(string.Join(' ', damaged ?? []));
+            throw new InvalidDataException(string.Join(' ', fileProblems ?? []));
 
         return runs;
     }

@@ -55,13 +55,13 @@ internal static class ReportPage
         group.Targets.Select(target => (Html)$"""<th class="{target.CssClass}">{target.Label}</th>""");
 
     /// <summary>The median, with the range across rounds below it.</summary>
-    public static Html RenderCell(RoundStats? stats, Func<double, string> text)
+    public static Html RenderCell(RoundStats? stats, Func<double, string> format)
     {
         if (stats is not { } value)
             return $"–";
         return value.Low < value.High
-            ? (Html)$"""{text(value.Median)}<span class="range">{text(value.Low)}–{text(value.High)}</span>"""
-            : (Html)$"{text(value.Median)}";
+            ? (Html)$"""{format(value.Median)}<span class="range">{format(value.Low)}–{format(value.High)}</span>"""
+            : (Html)$"{format(value.Median)}";
     }
 
     public static string GetCssClass(Verdict verdict) =>

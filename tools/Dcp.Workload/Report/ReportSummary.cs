@@ -35,7 +35,9 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
                     item.P99Ms,
                     item.MaxMs,
                     Improvement(group, target, item.Id),
-                    target == group.Baseline ? null : group.Compare(target, item.Id, figure => figure.MeanMs)
+                    target == group.Baseline
+                        ? null
+                        : group.Compare(target, item.Id, operationResult => operationResult.MeanMs)
                 )),
             ]
         );

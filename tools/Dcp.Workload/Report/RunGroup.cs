@@ -12,7 +12,7 @@ public sealed class RunGroup
     public const string DirectTarget = "direct";
 
     /// <summary>Name of the runs through dcp in a demo's files.</summary>
-    public const string ManagedTarget = "managed";
+    public const string PooledTarget = "managed";
 
     /// <summary>With fewer samples of an operation, its latency is not reliable.</summary>
     private const int MinSamples = 30;
@@ -26,9 +26,9 @@ public sealed class RunGroup
         Title = title;
 
         // If there are only control runs, they are treated as ordinary runs.
-        var hasControl = runs.Any(run => !run.IsControl);
-        Targets = CreateTargets([.. runs.Where(run => !(hasControl && run.IsControl))]);
-        RunResult[] control = [.. runs.Where(run => hasControl && run.IsControl).OrderBy(run => run.StartTime)];
+        var hasOrdinaryRuns = runs.Any(run => !run.IsControl);
+        Targets = CreateTargets([.. runs.Where(run => !(hasOrdinaryRuns && run.IsControl))]);
+        RunResult[] control = [.. runs.Where(run => hasOrdinaryRuns && run.IsControl).OrderBy(run => run.StartTime)];
         Control = control.Length == 0 ? null : new TargetRuns($"{control[0].Target} again", null, 0, control);
     }
 
@@ -53,7 +53,7 @@ public sealed class RunGroup
 
     public TargetRuns Baseline => Targets[0];
 
-    public IEnumerable<TargetRuns> Others => Targets.Skip(1);
+    public IEnumerable<TargetRuns> ComparedTargets => Targets.Skip(1);
 
     public bool IsCockroach => Baseline.Rounds[0].ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal);
 
@@ -65,10 +65,10 @@ public sealed class RunGroup
     /// point to the curve.
     /// </summary>
     internal RunGroup? FixedClientGroup =>
-        _fixedClientGroup is { } work
-        && work.Runs.Select(run => run.Connections).Distinct().Count() == 1
-        && GetWorkKey(work) == GetWorkKey(this)
-            ? work
+        _fixedClientGroup is { } fixedGroup
+        && fixedGroup.Runs.Select(run => run.Connections).Distinct().Count() == 1
+        && GetWorkKey(fixedGroup) == GetWorkKey(this)
+            ? fixedGroup
             : null;
 
     /// <summary>
@@ -109,7 +109,7 @@ public sealed class RunGroup
         );
 
         double? Value(RunResult run) =>
-            TargetRuns.Find(run, operation) is { Count: > 0 } found ? selector(found) : null;
+            TargetRuns.FindOperation(run, operation) is { Count: > 0 } found ? selector(found) : null;
     }
 
     /// <summary>The baseline's run-to-run variation in a measurement (0.08 is 8 %).</summary>
@@ -118,7 +118,7 @@ public sealed class RunGroup
 
     /// <summary>True if a run has too few samples of an operation for a reliable latency.</summary>
     internal static bool HasTooFewSamples(IEnumerable<RunResult> runs, string operation) =>
-        runs.Any(run => (TargetRuns.Find(run, operation)?.Count ?? 0) < MinSamples);
+        runs.Any(run => (TargetRuns.FindOperation(run, operation)?.Count ?? 0) < MinSamples);
 
     /// <summary>Reasons not to compare that do not depend on the measured values.</summary>
     private Doubt GetDoubt(TargetRuns other, string operation) =>
@@ -146,12 +146,12 @@ public sealed class RunGroup
 
         return differences;
 
-        void Check(string what, Func<RunResult, string> value)
+        void Check(string label, Func<RunResult, string> value)
         {
             string[] values = [.. Runs.Select(value).Distinct()];
             if (values.Length > 1)
                 differences.Add(
-                    $"{what} {string.Join(" vs. ", values.Select(text => text.Length == 0 ? "none" : text))}"
+                    $"{label} {string.Join(" vs. ", values.Select(text => text.Length == 0 ? "none" : text))}"
                 );
         }
     }
@@ -184,9 +184,9 @@ public sealed class RunGroup
 
     private static RunGroup[] LinkCurves(RunGroup[] parts)
     {
-        var work = parts.FirstOrDefault(part => part.Kind == RunKind.Work);
+        var fixedGroup = parts.FirstOrDefault(part => part.Kind == RunKind.Work);
         foreach (var curve in parts.Where(part => part.Kind == RunKind.Clients))
-            curve._fixedClientGroup = work;
+            curve._fixedClientGroup = fixedGroup;
         return parts;
     }
 
@@ -201,8 +201,8 @@ public sealed class RunGroup
         let title = run.Title ?? ""
 
         // Different arguments produce separate curves and rate sections. In a comparison they only cause a warning.
-        let work = kind == RunKind.Work ? "" : GetWorkKey(run)
-        group run by (kind, title, work) into part
+        let workKey = kind == RunKind.Work ? "" : GetWorkKey(run)
+        group run by (kind, title, workKey) into part
         orderby part.Key.kind, part.Min(run => run.StartTime)
         select new RunGroup(part.First().Workload, part.Key.kind, part.Key.title, [.. part]);
 

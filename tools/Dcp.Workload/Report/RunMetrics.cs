@@ -30,8 +30,8 @@ public static class RunMetrics
             return seconds > 0 ? count / seconds : 0;
 
         // After a warm-up, every client is always in a cycle, so throughput is the number of clients divided by the
-        // cycle time (Little's law). Counting would need a run that lasts many cycles. The last cycles had the machine
-        // to themselves, which favors the slower target.
+        // cycle time (Little's law). Counting would need a run that lasts many cycles. It would also favor the slower
+        // target, whose last cycles have the machine to themselves.
         var isSteady = GetOption(run, "warmup") > 0 && GetOption(run, "rate") is null;
         if (isSteady && Cycle(run) is { Count: > 0, MeanMs: > 0 } cycle)
             return 1000 * run.Connections / cycle.MeanMs;
@@ -67,19 +67,19 @@ public static class RunMetrics
     /// </summary>
     public static double? Mean(RunResult run, string metric)
     {
-        double? last = null;
-        var (sum, time) = (0.0, 0.0);
+        double? lastSecond = null;
+        var (sum, totalWeight) = (0.0, 0.0);
         foreach (var sample in run.Samples)
         {
             if (!sample.Values.TryGetValue(metric, out var value))
                 continue;
-            var length = Math.Max(sample.Second - (last ?? (sample.Second - 1)), 0.001);
-            last = sample.Second;
-            sum += value * length;
-            time += length;
+            var weight = Math.Max(sample.Second - (lastSecond ?? (sample.Second - 1)), 0.001);
+            lastSecond = sample.Second;
+            sum += value * weight;
+            totalWeight += weight;
         }
 
-        return last is null ? null : sum / time;
+        return lastSecond is null ? null : sum / totalWeight;
     }
 
     /// <summary>The integral of a metric over the run, in its unit times seconds.</summary>

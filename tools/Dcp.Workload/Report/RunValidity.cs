@@ -59,13 +59,13 @@ internal static class RunValidity
         if (group.Targets.All(target => target.MedianRun.Samples.Count == 0))
             return "The bottleneck is unknown, because the database was not sampled (use --sample).";
         var bottlenecks = group
-            .Targets.Select(target => (target.Phrase, Text: Describe(target.MedianRun)))
+            .Targets.Select(target => (target.Phrase, Text: DescribeBottleneck(target.MedianRun)))
             .GroupBy(entry => entry.Text)
             .Select(grouping => $"{grouping.Key} ({string.Join(" and ", grouping.Select(entry => entry.Phrase))})");
         return $"Throughput was limited by {string.Join(" and by ", bottlenecks)}.";
     }
 
-    private static string Describe(RunResult run)
+    private static string DescribeBottleneck(RunResult run)
     {
         if (RunMetrics.Mean(run, MetricTable.HostCpu) is >= SaturatedPercent)
             return "the CPU";
@@ -85,14 +85,14 @@ internal static class RunValidity
 
     private static string? DescribeGeneratorLag(RunGroup group)
     {
-        var late = group
+        var timerDelays = group
             .Targets.Where(target => target.GetStats(RunMetrics.TimerDelayMs) is not null)
             .Select(target => (target.Phrase, Ms: target.GetStats(RunMetrics.TimerDelayMs)!.Value.Median))
             .ToArray();
-        if (late.Length == 0)
+        if (timerDelays.Length == 0)
             return null;
-        var times = string.Join(", ", late.Select(entry => $"{Numbers.Latency(entry.Ms)} {entry.Phrase}"));
-        return late.Any(entry => entry.Ms > MaxTimerDelayMs)
+        var times = string.Join(", ", timerDelays.Select(entry => $"{Numbers.Latency(entry.Ms)} {entry.Phrase}"));
+        return timerDelays.Any(entry => entry.Ms > MaxTimerDelayMs)
             ? $"The load generator was short of CPU: its timers fired late ({times} at the 95th percentile), "
                 + "and the latencies include these delays."
             : $"The load generator had enough CPU (95th percentile timer delay: {times}).";
@@ -130,7 +130,7 @@ internal static class RunValidity
         {
             Samples = [.. run.Samples.SkipWhile(LacksDatabase).Reverse().SkipWhile(LacksDatabase).Reverse()],
         };
-        var own = Mean(MetricTable.DatabaseCpu) + Mean(MetricTable.LoadCpu) + (Mean(MetricTable.PoolerCpu) ?? 0);
+        var own = Mean(MetricTable.DatabaseCpu) + Mean(MetricTable.GeneratorCpu) + (Mean(MetricTable.PoolerCpu) ?? 0);
         return Mean(MetricTable.HostCpu) - own is { } other ? Math.Max(0, other) : null;
 
         double? Mean(string metric) => RunMetrics.Mean(covered, metric);

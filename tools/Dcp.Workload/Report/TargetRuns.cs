@@ -9,11 +9,11 @@ public sealed class TargetRuns
     /// <summary>The number of distinct target colors.</summary>
     private const int ColorCount = 5;
 
-    private readonly int _index;
+    private readonly int _colorIndex;
 
     /// <param name="name">The target's name in the result files.</param>
     /// <param name="connections">Distinguishes targets with the same name; null if the name is unique.</param>
-    internal TargetRuns(string name, int? connections, int index, IReadOnlyList<RunResult> rounds)
+    internal TargetRuns(string name, int? connections, int colorIndex, IReadOnlyList<RunResult> rounds)
     {
         var suffix = connections is { } count ? $", {Numbers.Whole(count)} connections" : "";
         Name = name + suffix;
@@ -22,13 +22,13 @@ public sealed class TargetRuns
             name == RunGroup.DirectTarget ? $"without a pooler{suffix}"
             : GetLabel(name) == name ? $"with {Name}"
             : Label;
-        _index = index;
+        _colorIndex = colorIndex;
         Rounds = rounds;
         Operations =
         [
             .. rounds[0]
                 .Operations.Select(operation =>
-                    Median(operation.Id, run => Find(run, operation.Id)!, GetRoundsWith(operation.Id))
+                    Median(operation.Id, run => FindOperation(run, operation.Id)!, GetRoundsWith(operation.Id))
                 ),
         ];
         Connect = Median(rounds[0].Connect.Id, run => run.Connect, rounds);
@@ -44,7 +44,7 @@ public sealed class TargetRuns
     public string Phrase { get; }
 
     /// <summary>The CSS class that gives the target its color.</summary>
-    public string CssClass => $"t{_index % ColorCount}";
+    public string CssClass => $"t{_colorIndex % ColorCount}";
 
     /// <summary>In the order in which they ran.</summary>
     public IReadOnlyList<RunResult> Rounds { get; }
@@ -72,15 +72,15 @@ public sealed class TargetRuns
 
     /// <summary>A statistic of an operation, with its range across the rounds.</summary>
     public RoundStats? GetStats(string operation, Func<OperationResult, double> selector) =>
-        GetStats(run => Find(run, operation) is { } found ? selector(found) : null);
+        GetStats(run => FindOperation(run, operation) is { } found ? selector(found) : null);
 
-    internal static OperationResult? Find(RunResult run, string id) =>
+    internal static OperationResult? FindOperation(RunResult run, string id) =>
         run.Operations.FirstOrDefault(operation => operation.Id == id);
 
     private static string GetLabel(string name) =>
         name switch
         {
-            RunGroup.ManagedTarget or "dcp" => "through dcp",
+            RunGroup.PooledTarget or "dcp" => "through dcp",
             _ => name,
         };
 
@@ -111,5 +111,6 @@ public sealed class TargetRuns
             RoundStats.From(all.Select(item => (double?)selector(item)))!.Value.Median;
     }
 
-    private RunResult[] GetRoundsWith(string operation) => [.. Rounds.Where(run => Find(run, operation) is not null)];
+    private RunResult[] GetRoundsWith(string operation) =>
+        [.. Rounds.Where(run => FindOperation(run, operation) is not null)];
 }

@@ -37,8 +37,11 @@ internal sealed class ThroughputCurve
         [
             .. connections.Select(count => RunGroup.From(runs.SelectMany(run => FindLevels(run, count)))),
         ];
-        if (group.FixedClientGroup is { } same && !connections.Contains(same.Baseline.Rounds[0].Connections))
-            levels.Add(same);
+        if (
+            group.FixedClientGroup is { } fixedGroup
+            && !connections.Contains(fixedGroup.Baseline.Rounds[0].Connections)
+        )
+            levels.Add(fixedGroup);
         return new ThroughputCurve(group, [.. levels.OrderBy(level => level.Baseline.Rounds[0].Connections)]);
     }
 
@@ -66,10 +69,10 @@ internal sealed class ThroughputCurve
             Findings.DescribeFailures(_group),
             .. _group.Targets.Select(Describe),
         ];
-        foreach (var other in _group.Others)
+        foreach (var other in _group.ComparedTargets)
         {
             var changes = GetChanges(other).ToArray();
-            string[] known =
+            string[] significantChanges =
             [
                 .. from item in changes
                 where item.Change.Doubt == Doubt.None
@@ -83,8 +86,10 @@ internal sealed class ThroughputCurve
                         + $"and {Numbers.Short(Throughput(Levels[0], other) ?? 0)} {other.Phrase} "
                         + $"({only.Change.DescribeAmount()})."
                 );
-            else if (known.Length > 0)
-                sentences.Add($"{Numbers.Capitalize(other.Phrase)}, the database did {Join(known)} clients.");
+            else if (significantChanges.Length > 0)
+                sentences.Add(
+                    $"{Numbers.Capitalize(other.Phrase)}, the database did {Join(significantChanges)} clients."
+                );
             else if (changes.Length > 0 && changes.All(item => item.Change.Doubt is Doubt.OneRound or Doubt.Few))
                 sentences.Add(
                     "A single round shows the shape of the curves, but small differences may be due to chance."
@@ -99,37 +104,39 @@ internal sealed class ThroughputCurve
     {
         var last = Levels[^1];
         var throughputs = _group
-            .Targets.Select(target => (target.Phrase, Work: Throughput(last, target)))
-            .Where(item => item.Work is not null)
-            .Select(item => $"{Numbers.Short(item.Work!.Value)} {item.Phrase}");
+            .Targets.Select(target => (target.Phrase, Throughput: Throughput(last, target)))
+            .Where(item => item.Throughput is not null)
+            .Select(item => $"{Numbers.Short(item.Throughput!.Value)} {item.Phrase}");
         return $"with {Numbers.Count(last.Baseline.Rounds[0].Connections, "client")}, cycles per second: "
             + $"{string.Join(", ", throughputs)}";
     }
 
     private IEnumerable<(int Clients, Change Change)> GetChanges(TargetRuns other) =>
         from level in Levels
-        let there = FindRuns(level, other)
-        where there is not null && level.Baseline != there
-        let change = level.Compare(there, run => RunMetrics.CyclesPerSecond(run))
+        let targetRuns = FindRuns(level, other)
+        where targetRuns is not null && level.Baseline != targetRuns
+        let change = level.Compare(targetRuns, run => RunMetrics.CyclesPerSecond(run))
         where change is not null
         select (level.Baseline.Rounds[0].Connections, change);
 
     /// <summary>Describes a target's maximum throughput, and its throughput with the most clients.</summary>
     private string? Describe(TargetRuns target)
     {
-        var known = Levels
-            .Select(level => (Clients: level.Baseline.Rounds[0].Connections, Work: Throughput(level, target) ?? 0))
-            .Where(level => level.Work > 0)
+        var points = Levels
+            .Select(level =>
+                (Clients: level.Baseline.Rounds[0].Connections, Throughput: Throughput(level, target) ?? 0)
+            )
+            .Where(level => level.Throughput > 0)
             .ToArray();
-        if (known.Length < 2)
+        if (points.Length < 2)
             return null;
-        var (best, last) = (known.MaxBy(level => level.Work), known[^1]);
-        var peak = $"{Numbers.Capitalize(target.Phrase)}, throughput ";
-        return last.Work >= KneeFraction * best.Work
-            ? $"{peak}is sustained up to {Numbers.Whole(last.Clients)} clients "
-                + $"({Numbers.Short(last.Work)} cycles per second)."
-            : $"{peak}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Short(best.Work)} cycles per "
-                + $"second) and falls to {Numbers.Short(last.Work)} with {Numbers.Whole(last.Clients)}.";
+        var (best, last) = (points.MaxBy(level => level.Throughput), points[^1]);
+        var prefix = $"{Numbers.Capitalize(target.Phrase)}, throughput ";
+        return last.Throughput >= KneeFraction * best.Throughput
+            ? $"{prefix}is sustained up to {Numbers.Whole(last.Clients)} clients "
+                + $"({Numbers.Short(last.Throughput)} cycles per second)."
+            : $"{prefix}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Short(best.Throughput)} cycles per "
+                + $"second) and falls to {Numbers.Short(last.Throughput)} with {Numbers.Whole(last.Clients)}.";
     }
 
     private static string Join(string[] parts) =>

@@ -30,38 +30,38 @@ internal sealed record TimeParts(
     {
         if (RunMetrics.Cycle(run) is not { Count: > 0 } cycle)
             return null;
-        double counted = cycle.Count;
-        var operations =
+        double cycleCount = cycle.Count;
+        var operationsMs =
             run.Operations.Where(operation => operation.Id != RunGroup.CycleId)
-                .Sum(operation => operation.Count * operation.MeanMs) / counted;
+                .Sum(operation => operation.Count * operation.MeanMs) / cycleCount;
 
         // The pooler and the database also count the cycles that began during the warm-up.
         var cycles = RunMetrics.CompletedCycles(run);
         double? execution =
             run.Statements.Count > 0
-                ? Math.Min(operations, run.Statements.Sum(statement => statement.TotalMs) / cycles)
+                ? Math.Min(operationsMs, run.Statements.Sum(statement => statement.TotalMs) / cycles)
                 : null;
 
         // The integral of waiting sessions is in session-seconds. An explicit COMMIT is already included in the
         // execution time.
-        var isStatement = RunMetrics.Mean(run, MetricTable.CommitMean) is not null;
+        var hasExplicitCommit = RunMetrics.Mean(run, MetricTable.CommitMean) is not null;
         double? commit =
-            !isStatement
+            !hasExplicitCommit
             && execution is { } executed
             && RunMetrics.Integral(run, MetricTable.WaitingForCommit) is { } waiting
-                ? Math.Min(operations - executed, 1000 * waiting / cycles)
+                ? Math.Min(operationsMs - executed, 1000 * waiting / cycles)
                 : null;
 
         // Older result files include the waits of the whole warm-up, which could exceed the cycle time.
-        var left = operations - (execution ?? 0) - (commit ?? 0);
-        double? wait = run.PoolWait is { } poolWait ? Math.Min(left, poolWait.TotalMs / cycles) : null;
+        var remainingMs = operationsMs - (execution ?? 0) - (commit ?? 0);
+        double? wait = run.PoolWait is { } poolWait ? Math.Min(remainingMs, poolWait.TotalMs / cycles) : null;
         return new TimeParts(
-            run.Connect.Count * run.Connect.MeanMs / counted,
-            Math.Max(0, cycle.MeanMs - operations),
+            run.Connect.Count * run.Connect.MeanMs / cycleCount,
+            Math.Max(0, cycle.MeanMs - operationsMs),
             wait,
             execution,
             commit,
-            left - (wait ?? 0)
+            remainingMs - (wait ?? 0)
         );
     }
 }

@@ -34,15 +34,15 @@ public sealed record LevelResult
     public PoolWait? PoolWait { get; init; }
 
     /// <summary>
-    /// Presents this level as a run without samples. Other fields come from <paramref name="whole"/>.
+    /// Presents this level as a run without samples. Other fields come from <paramref name="run"/>.
     /// </summary>
-    public RunResult AsRun(RunResult whole)
+    public RunResult AsRun(RunResult run)
     {
-        var first = (int)Math.Round((StartTime - whole.StartTime).TotalSeconds);
-        var last = first + (int)Math.Ceiling((EndTime - StartTime).TotalSeconds);
-        return whole with
+        var firstSecond = (int)Math.Round((StartTime - run.StartTime).TotalSeconds);
+        var endSecond = firstSecond + (int)Math.Ceiling((EndTime - StartTime).TotalSeconds);
+        return run with
         {
-            RunName = $"{whole.RunName}.c{Connections}",
+            RunName = $"{run.RunName}.c{Connections}",
             Connections = Connections,
             StartTime = StartTime,
             EndTime = EndTime,
@@ -59,9 +59,9 @@ public sealed record LevelResult
             PoolWait = PoolWait,
             Timeline =
             [
-                .. whole
-                    .Timeline.Where(point => point.Second >= first && point.Second < last)
-                    .Select(point => point with { Second = point.Second - first }),
+                .. run
+                    .Timeline.Where(point => point.Second >= firstSecond && point.Second < endSecond)
+                    .Select(point => point with { Second = point.Second - firstSecond }),
             ],
             Samples = [],
         };

@@ -2,10 +2,10 @@ namespace Dcp.Workload.Results;
 
 /// <summary>The failures of a run's worst operation.</summary>
 /// <param name="Operation">The operation with the highest error rate.</param>
-/// <param name="Failed">Number of failures.</param>
+/// <param name="FailureCount">Number of failures.</param>
 /// <param name="ErrorRate">The error rate, from 0 to 1. Retries do not count as separate attempts.</param>
 /// <param name="Example">The operation's most frequent error.</param>
-public sealed record RunFailures(string Operation, long Failed, double ErrorRate, ErrorCount Example)
+public sealed record RunFailures(string Operation, long FailureCount, double ErrorRate, ErrorCount Example)
 {
     /// <summary>At or above this error rate, the latencies of the successful operations are unreliable.</summary>
     public const double MaxErrorRate = 0.01;
@@ -28,8 +28,8 @@ public sealed record RunFailures(string Operation, long Failed, double ErrorRate
     /// <summary>Example: <c>50.6 % of pay operations failed (253: canceling statement …, SQLSTATE 57014)</c>.</summary>
     public override string ToString()
     {
-        var state = Example.SqlState.StartsWith('-') ? "" : $", SQLSTATE {Example.SqlState}";
-        var what = Operation == "__cycle__" ? "cycles" : $"{Operation} operations";
-        return $"{100 * ErrorRate:0.#} % of {what} failed ({Failed:N0}: {Example.Example.ReplaceLineEndings(" ")}{state})";
+        var sqlStateText = Example.SqlState.StartsWith('-') ? "" : $", SQLSTATE {Example.SqlState}";
+        var subject = Operation == "__cycle__" ? "cycles" : $"{Operation} operations";
+        return $"{100 * ErrorRate:0.#} % of {subject} failed ({FailureCount:N0}: {Example.Example.ReplaceLineEndings(" ")}{sqlStateText})";
     }
 }

@@ -81,13 +81,13 @@ public static class RunResultFile
     }
 
     /// <summary>Lists that older versions did not write are deserialized as null, despite their initializers.</summary>
-    private static RunResult FillDefaults(RunResult read)
+    private static RunResult FillDefaults(RunResult result)
     {
-        var levels = read.Levels;
-        var samples = read.Samples;
-        var statements = read.Statements;
-        var opening = read.Opening;
-        return read with
+        var levels = result.Levels;
+        var samples = result.Samples;
+        var statements = result.Statements;
+        var opening = result.Opening;
+        return result with
         {
             Levels = levels ?? [],
             Samples = samples ?? [],

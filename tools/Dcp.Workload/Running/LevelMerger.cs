@@ -6,12 +6,12 @@ namespace Dcp.Workload.Running;
 /// <summary>Merges the levels of a stepped run into one result by summing histograms and counts.</summary>
 internal static class LevelMerger
 {
-    private static readonly ResultMerger s_sum = new(Enumerable.Max);
+    private static readonly ResultMerger s_merger = new(Enumerable.Max);
 
     /// <param name="levels">At least one, in run order.</param>
     /// <param name="steps">The requested connection counts.</param>
-    /// <param name="partial">The reason why levels are missing; null if all of them ran.</param>
-    public static RunResult Merge(IReadOnlyList<RunResult> levels, IReadOnlyList<int> steps, string? partial)
+    /// <param name="partialReason">The reason why levels are missing; null if all of them ran.</param>
+    public static RunResult Merge(IReadOnlyList<RunResult> levels, IReadOnlyList<int> steps, string? partialReason)
     {
         var first = levels[0];
         return first with
@@ -20,12 +20,12 @@ internal static class LevelMerger
             Workers = levels.Max(l => l.Workers),
             EndTime = levels[^1].EndTime,
             Options = new Dictionary<string, string>(first.Options) { ["steps"] = string.Join(',', steps) },
-            Partial = partial ?? levels.Select(l => l.Partial).FirstOrDefault(p => p is not null),
-            Operations = s_sum.MergeByOperation(levels.SelectMany(l => l.Operations)),
-            Connect = s_sum.Merge(levels.Select(l => l.Connect))!,
-            Lag = s_sum.Merge(levels.Select(l => l.Lag)),
-            First = s_sum.Merge(levels.Select(l => l.First)),
-            Late = s_sum.Merge(levels.Select(l => l.Late)),
+            Partial = partialReason ?? levels.Select(l => l.Partial).FirstOrDefault(p => p is not null),
+            Operations = s_merger.MergeByOperation(levels.SelectMany(l => l.Operations)),
+            Connect = s_merger.Merge(levels.Select(l => l.Connect))!,
+            Lag = s_merger.Merge(levels.Select(l => l.Lag)),
+            First = s_merger.Merge(levels.Select(l => l.First)),
+            Late = s_merger.Merge(levels.Select(l => l.Late)),
             Levels = [.. levels.Select(ToLevel)],
             Errors = ResultMerger.Merge(levels.SelectMany(l => l.Errors)),
             Retries = levels.Sum(l => l.Retries),

@@ -41,25 +41,39 @@ internal static class LoadSchedule
     /// <summary>
     /// The intervals in which a client is active, relative to the start of the run. Adjacent ones are not merged.
     /// </summary>
-    /// <param name="number">The client's zero-based number in the whole run.</param>
+    /// <param name="clientNumber">The client's zero-based number in the whole run.</param>
     public static IEnumerable<(TimeSpan From, TimeSpan To)> GetActiveIntervals(
         IReadOnlyList<LoadPhase> phases,
-        int number
+        int clientNumber
     )
     {
         var start = TimeSpan.Zero;
-        var before = 0;
+        var previousClients = 0;
         foreach (var phase in phases)
         {
             var end = start + phase.Duration;
-            var (previousCount, stays) = (number < before, number < phase.Connections);
-            if (previousCount && stays)
+            var (wasActive, isActive) = (clientNumber < previousClients, clientNumber < phase.Connections);
+            if (wasActive && isActive)
                 yield return (start, end);
-            else if (stays)
-                yield return (start + (phase.Ramp * ((number - before) / (double)(phase.Connections - before))), end);
-            else if (previousCount && phase.Ramp > TimeSpan.Zero)
-                yield return (start, start + (phase.Ramp * ((before - number) / (double)(before - phase.Connections))));
-            (start, before) = (end, phase.Connections);
+            else if (isActive)
+                yield return (
+                    start
+                        + (
+                            phase.Ramp
+                            * ((clientNumber - previousClients) / (double)(phase.Connections - previousClients))
+                        ),
+                    end
+                );
+            else if (wasActive && phase.Ramp > TimeSpan.Zero)
+                yield return (
+                    start,
+                    start
+                        + (
+                            phase.Ramp
+                            * ((previousClients - clientNumber) / (double)(previousClients - phase.Connections))
+                        )
+                );
+            (start, previousClients) = (end, phase.Connections);
         }
     }
 

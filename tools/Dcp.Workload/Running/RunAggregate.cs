@@ -17,8 +17,8 @@ internal sealed class RunAggregate
     private readonly Lock _gate = new();
     private readonly RunPlan _plan;
     private readonly IReadOnlyList<string> _operations;
-    private readonly HistogramSet _totals = new();
-    private readonly HistogramSet _period = new();
+    private readonly HistogramSet _totalLatencies = new();
+    private readonly HistogramSet _periodLatencies = new();
     private readonly Dictionary<string, long> _skipped = [];
     private readonly TimelineBuilder _timeline;
     private readonly ErrorTally _errors = new();
@@ -78,7 +78,7 @@ internal sealed class RunAggregate
         get
         {
             lock (_gate)
-                return _operations.All(o => _totals.Count(o) == 0);
+                return _operations.All(o => _totalLatencies.Count(o) == 0);
         }
     }
 
@@ -102,8 +102,8 @@ internal sealed class RunAggregate
             foreach (var (operation, encoded) in report.Latencies)
             {
                 var latencies = Decode(encoded);
-                _totals.Add(operation, latencies);
-                _period.Add(operation, latencies);
+                _totalLatencies.Add(operation, latencies);
+                _periodLatencies.Add(operation, latencies);
                 if (report.Second > WorkerReport.BeforeStart)
                     _timeline.Add(report.Second, operation, latencies);
             }
@@ -141,7 +141,7 @@ internal sealed class RunAggregate
             if (_phase == RunPhase.WarmingUp && now >= _start)
                 _phase = RunPhase.Running;
             var elapsed = _phase == RunPhase.Running ? now - _start : TimeSpan.Zero;
-            var cycles = _totals.Count(OperationNames.Cycle);
+            var cycles = _totalLatencies.Count(OperationNames.Cycle);
             var hasPeriodEnded = _phase == RunPhase.Running && (now - _periodStart).TotalSeconds >= PeriodSeconds - 0.5;
             IReadOnlyList<PeriodRow>? period = hasPeriodEnded ? EndPeriod(now) : null;
             return new RunProgress(
@@ -170,8 +170,8 @@ internal sealed class RunAggregate
                 _plan.Options.Target,
                 _plan.Connections,
                 _openConnections.Sum(),
-                [.. _operations.Select(o => (o, _totals.Copy(o)))],
-                _totals.Copy(OperationNames.Connect),
+                [.. _operations.Select(o => (o, _totalLatencies.Copy(o)))],
+                _totalLatencies.Copy(OperationNames.Connect),
                 _lastPeriod,
                 _errors.ToList(),
                 _retries,
@@ -180,7 +180,7 @@ internal sealed class RunAggregate
         }
     }
 
-    public RunResult ToResult(DateTimeOffset end, string serverVersion, string? partial)
+    public RunResult ToResult(DateTimeOffset end, string serverVersion, string? partialReason)
     {
         lock (_gate)
         {
@@ -194,23 +194,25 @@ internal sealed class RunAggregate
                 Uri = _plan.Uri.WithoutPassword,
                 ServerVersion = serverVersion,
                 Arguments = _plan.Arguments.ToDictionary(),
-                Options = _plan.Describe(),
+                Options = _plan.DescribeOptions(),
                 Workers = _plan.Workers,
                 Connections = _plan.Connections,
                 StartTime = _start,
                 EndTime = end,
-                Partial = partial,
+                Partial = partialReason,
                 Operations =
                 [
                     .. _operations.Select(o =>
-                        _totals.ToResult(o, _plan.Connections) with
+                        _totalLatencies.ToResult(o, _plan.Connections) with
                         {
                             Skipped = _skipped.GetValueOrDefault(o),
                         }
                     ),
                 ],
-                Connect = _totals.ToResult(OperationNames.Connect, _plan.Connections),
-                Lag = _plan.Options.Rate is null ? null : _totals.ToResult(OperationNames.Lag, _plan.Connections),
+                Connect = _totalLatencies.ToResult(OperationNames.Connect, _plan.Connections),
+                Lag = _plan.Options.Rate is null
+                    ? null
+                    : _totalLatencies.ToResult(OperationNames.Lag, _plan.Connections),
                 First = FindResult(OperationNames.FirstCycle),
                 Late = FindResult(OperationNames.TimerDelay),
                 IsControl = _plan.Options.IsControl,
@@ -227,7 +229,7 @@ internal sealed class RunAggregate
         _phases.Find(phase => TimeSpan.FromSeconds(second) < phase.End) ?? _phases[^1];
 
     private OperationResult? FindResult(string operation) =>
-        _totals.Count(operation) > 0 ? _totals.ToResult(operation, _plan.Connections) : null;
+        _totalLatencies.Count(operation) > 0 ? _totalLatencies.ToResult(operation, _plan.Connections) : null;
 
     private PeriodRow[] EndPeriod(DateTimeOffset now)
     {
@@ -235,17 +237,17 @@ internal sealed class RunAggregate
         PeriodRow[] rows =
         [
             .. from operation in _operations.Order(StringComparer.Ordinal)
-            let period = _period.ToResult(operation, threads)
+            let period = _periodLatencies.ToResult(operation, threads)
             select PeriodRow.FromPeriod(
                 period,
-                _totals.Count(operation),
+                _totalLatencies.Count(operation),
                 threads,
                 now,
                 now - _start,
                 now - _periodStart
             ),
         ];
-        _period.Reset();
+        _periodLatencies.Reset();
         _periodStart = now;
         _lastPeriod = rows;
         return rows;

@@ -81,7 +81,7 @@ internal sealed record RunOptions
     public bool Autocommit { get; init; } = true;
 
     /// <summary>Uses server-side prepared statements, which not every pooler supports.</summary>
-    public bool Prepare { get; init; } = true;
+    public bool PreparesStatements { get; init; } = true;
 
     /// <summary>Runs with the same random seed do the same work. Null picks a seed at random.</summary>
     public int? Seed { get; init; }
@@ -90,7 +90,7 @@ internal sealed record RunOptions
     public string? ConsoleUri { get; init; }
 
     /// <summary>The endpoint that serves the run's live metrics; null for none.</summary>
-    public MetricsEndpoint? Metrics { get; init; }
+    public MetricsEndpoint? MetricsEndpoint { get; init; }
 
     /// <summary>Starts the worker processes; null launches this executable.</summary>
     public IWorkerLauncher? Launcher { get; init; }

@@ -20,17 +20,17 @@ internal sealed class RunPlan
         IWorkload workload,
         WorkloadArguments arguments,
         PostgresUri uri,
-        PostgresUri? console
+        PostgresUri? consoleUri
     )
     {
-        Console = console;
+        ConsoleUri = consoleUri;
         Options = options;
         Workload = workload;
         Arguments = arguments;
         Uri = uri;
         Connections = (int)Math.Min(options.Connections, options.Iterations ?? options.Connections);
         Workers = Math.Min(options.Workers, Connections);
-        Prepare = options.Prepare && !arguments.IsSet(WorkloadArgument.TransactionPooling);
+        PreparesStatements = options.PreparesStatements && !arguments.IsSet(WorkloadArgument.TransactionPooling);
     }
 
     public RunOptions Options { get; }
@@ -42,13 +42,13 @@ internal sealed class RunPlan
     public PostgresUri Uri { get; }
 
     /// <summary>The pooler's admin console; null if it is not used.</summary>
-    public PostgresUri? Console { get; }
+    public PostgresUri? ConsoleUri { get; }
 
     public int Connections { get; }
 
     public int Workers { get; }
 
-    public bool Prepare { get; }
+    public bool PreparesStatements { get; }
 
     public string ApplicationName => Options.ApplicationName ?? Workload.Name;
 
@@ -71,7 +71,7 @@ internal sealed class RunPlan
         var workload = WorkloadRegistry.Find(options.Workload);
         var arguments = WorkloadArguments.Validate(workload.Arguments, WithSeed(options, workload));
         var uri = PostgresUri.Parse(options.Uri);
-        var console = options.ConsoleUri is null ? null : PostgresUri.ParseConsole(options.ConsoleUri);
+        var consoleUri = options.ConsoleUri is null ? null : PostgresUri.ParseConsole(options.ConsoleUri);
         Require(options.Workers is >= 1 and <= MaxWorkers, $"workers: must be between 1 and {MaxWorkers}");
         Require(
             options.Connections is >= 1 and <= MaxConnections,
@@ -105,7 +105,7 @@ internal sealed class RunPlan
             options.RunName is null || RunResultFile.IsValidName(options.RunName),
             $"name: invalid run name '{options.RunName}'; use up to 100 letters, digits, '.', '_' and '-'"
         );
-        return new RunPlan(options, workload, arguments, uri, console);
+        return new RunPlan(options, workload, arguments, uri, consoleUri);
     }
 
     public string GetRunName(DateTimeOffset start) =>
@@ -127,7 +127,7 @@ internal sealed class RunPlan
             Options.ConnectionLifetime,
             ApplicationName,
             Options.Autocommit,
-            Prepare,
+            PreparesStatements,
             Options.Seed ?? 0,
             Options.Schedule,
             Options.MaxConcurrentOpens,
@@ -136,7 +136,7 @@ internal sealed class RunPlan
         );
 
     /// <summary>The options needed to reproduce the run, with durations in seconds.</summary>
-    public IReadOnlyDictionary<string, string> Describe() =>
+    public IReadOnlyDictionary<string, string> DescribeOptions() =>
         new Dictionary<string, string>
         {
             ["iterations"] = Options.Iterations?.ToString(CultureInfo.InvariantCulture) ?? "",
@@ -147,7 +147,7 @@ internal sealed class RunPlan
             ["conn_duration"] = FormatSeconds(Options.ConnectionLifetime),
             ["app_name"] = ApplicationName,
             ["autocommit"] = Options.Autocommit ? "true" : "false",
-            ["prepare"] = Prepare ? "true" : "false",
+            ["prepare"] = PreparesStatements ? "true" : "false",
             ["schedule"] = string.Join(
                 "; ",
                 Options.Schedule.Select(phase =>

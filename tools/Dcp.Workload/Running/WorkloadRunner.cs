@@ -45,7 +45,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
     {
         var name = RunPlan.Create(options).GetRunName(time.GetUtcNow());
         List<RunResult> levels = [];
-        string? partial = null;
+        string? partialReason = null;
         foreach (var connections in options.Steps)
         {
             try
@@ -55,18 +55,18 @@ internal sealed class WorkloadRunner(TimeProvider time)
             }
             catch (ExternalFailureException e) when (levels.Count > 0)
             {
-                partial = $"{connections} connections: {e.Message}";
+                partialReason = $"{connections} connections: {e.Message}";
             }
             catch (OperationCanceledException) when (levels.Count > 0)
             {
-                partial = RunResult.Interrupted;
+                partialReason = RunResult.Interrupted;
             }
 
-            if (partial is not null || levels[^1].Partial is not null)
+            if (partialReason is not null || levels[^1].Partial is not null)
                 break;
         }
 
-        return LevelMerger.Merge(levels, options.Steps, partial);
+        return LevelMerger.Merge(levels, options.Steps, partialReason);
     }
 
     private async Task<RunResult> RunOneAsync(
@@ -79,29 +79,32 @@ internal sealed class WorkloadRunner(TimeProvider time)
         var (version, data) = await ProbeAsync(plan, cancellation);
         await using WorkerGroup workers = new();
         workers.Start(options.Launcher ?? new ProcessLauncher(), plan);
-        await using var console = plan.Console is null
+        await using var console = plan.ConsoleUri is null
             ? null
-            : new ConsoleSource(plan.Console, plan.Uri.Settings.Database, time);
+            : new ConsoleSource(plan.ConsoleUri, plan.Uri.Settings.Database, time);
         if (console is not null)
             await console.VerifyAsync(cancellation);
-        Sampler? waits = null;
+        Sampler? waitSampler = null;
         try
         {
             RunAggregate aggregate = new(plan, time.GetUtcNow());
-            options.Metrics?.SetRun(aggregate.Snapshot);
+            options.MetricsEndpoint?.SetRun(aggregate.Snapshot);
             await OpenAsync(workers, aggregate, options, progress, cancellation);
             var start = time.GetUtcNow();
             aggregate.Begin(start + options.WarmUp);
-            waits = console is null ? null : Sampler.Start([console], time, options.WarmUp);
-            var run = workers.RunAsync(start, aggregate, cancellation);
-            await ReportAsync(run, aggregate, progress);
-            var partial = await run;
+            waitSampler = console is null ? null : Sampler.Start([console], time, options.WarmUp);
+            var task = workers.RunAsync(start, aggregate, cancellation);
+            await ReportAsync(task, aggregate, progress);
+            var partialReason = await task;
             var end = time.GetUtcNow();
-            if (partial is not null && aggregate.IsEmpty && !cancellation.IsCancellationRequested)
-                throw new ExternalFailureException(partial);
-            if (waits is not null)
-                await waits.StopAsync(start);
-            var result = aggregate.ToResult(end, version, partial) with { PoolWait = console?.GetWaitSince(start) };
+            if (partialReason is not null && aggregate.IsEmpty && !cancellation.IsCancellationRequested)
+                throw new ExternalFailureException(partialReason);
+            if (waitSampler is not null)
+                await waitSampler.StopAsync(start);
+            var result = aggregate.ToResult(end, version, partialReason) with
+            {
+                PoolWait = console?.GetWaitSince(start),
+            };
             return data is null
                 ? result
                 : result with
@@ -111,8 +114,8 @@ internal sealed class WorkloadRunner(TimeProvider time)
         }
         finally
         {
-            if (waits is not null)
-                await waits.DisposeAsync();
+            if (waitSampler is not null)
+                await waitSampler.DisposeAsync();
         }
     }
 
@@ -125,14 +128,14 @@ internal sealed class WorkloadRunner(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        using CancellationTokenSource limit = new(options.OpenTimeout, time);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-        var opening = workers.WaitUntilOpenAsync(aggregate, stop.Token);
-        await ReportAsync(opening, aggregate, progress);
+        using CancellationTokenSource timeout = new(options.OpenTimeout, time);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        var openTask = workers.WaitUntilOpenAsync(aggregate, stop.Token);
+        await ReportAsync(openTask, aggregate, progress);
         string reason;
         try
         {
-            await opening;
+            await openTask;
             return;
         }
         catch (ExternalFailureException e)
@@ -171,13 +174,13 @@ internal sealed class WorkloadRunner(TimeProvider time)
             cancellation
         );
 
-    private async Task ReportAsync(Task run, RunAggregate aggregate, IProgress<RunProgress>? progress)
+    private async Task ReportAsync(Task task, RunAggregate aggregate, IProgress<RunProgress>? progress)
     {
         using PeriodicTimer timer = new(TimeSpan.FromSeconds(1), time);
         while (true)
         {
             var tick = timer.WaitForNextTickAsync(CancellationToken.None).AsTask();
-            if (await Task.WhenAny(run, tick) == run)
+            if (await Task.WhenAny(task, tick) == task)
                 return;
             await tick;
             progress?.Report(aggregate.GetProgress(time.GetUtcNow()));

@@ -6,9 +6,9 @@ namespace Dcp.Workload.Sampling;
 /// Maps CockroachDB's metrics to those of <see cref="MetricTable"/>. Names are as in <c>_status/vars</c> (docs:
 /// Metrics), with latencies in nanoseconds and memory in bytes. Not tested against a real node.
 /// </summary>
-/// <param name="nodes">Number of nodes that are scraped together. Their counters are summed.</param>
-/// <param name="hosts">Number of hosts that the nodes run on.</param>
-internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hosts = 1)
+/// <param name="nodeCount">Number of nodes that are scraped together. Their counters are summed.</param>
+/// <param name="hostCount">Number of hosts that the nodes run on.</param>
+internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int hostCount = 1)
 {
     private const double MsPerNanosecond = 1e-6;
     private const double MegabytesPerByte = 1.0 / (1024 * 1024);
@@ -16,7 +16,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
     private const string SlotsMetric = "admission_granter_slots_exhausted_duration_kv";
     private const string TokensMetric = "admission_granter_io_tokens_exhausted_duration_kv";
 
-    private static readonly string[] Statements =
+    private static readonly string[] StatementCounters =
     [
         "sql_select_count",
         "sql_insert_count",
@@ -55,7 +55,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         ("storage_wal_fsync_latency_bucket", null, MetricTable.WalSyncP99),
         // Not commandcommit, which despite its name measures the time to apply commands.
         ("raft_process_logcommit_latency_bucket", MetricTable.CommitP50, MetricTable.CommitP99),
-        ("admission_wait_durations_kv_bucket", null, MetricTable.QueueP99),
+        ("admission_wait_durations_kv_bucket", null, MetricTable.AdmissionWaitP99),
         ("go_scheduler_latency_bucket", MetricTable.SchedulingP50, MetricTable.SchedulingP99),
     ];
 
@@ -73,14 +73,14 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         values.SetIfKnown(
             MetricTable.DatabaseCpu,
             page.Values.TryGetValue(CpuMetric, out var cpu) ? cpu : null,
-            100.0 / hosts
+            100.0 / hostCount
         );
         var deltas = _counters.Update(page.Values);
-        values.SetIfKnown(MetricTable.Queries, deltas.Rate(Statements));
+        values.SetIfKnown(MetricTable.Queries, deltas.Rate(StatementCounters));
         foreach (var (name, key) in Rates)
             values.SetIfKnown(key, deltas.Rate(name));
         foreach (var (name, key) in HostRates)
-            values.SetIfKnown(key, deltas.Rate(name), (double)hosts / nodes);
+            values.SetIfKnown(key, deltas.Rate(name), (double)hostCount / nodeCount);
         string[] restarts =
         [
             .. page.Values.Keys.Where(name =>
@@ -100,8 +100,9 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
     }
 
     /// <summary>
-    /// The exhausted durations are in microseconds up to version 25 and in nanoseconds from 26.1. Null for an unknown
-    /// version, because no value is better than one that may be off by a factor of 1,000.
+    /// Returns the factor that converts the "exhausted" metrics to milliseconds. They are in microseconds up to version
+    /// 25 and in nanoseconds from 26.1. Null for an unknown version, because no value is better than one that may be
+    /// off by a factor of 1,000.
     /// </summary>
     internal static double? DurationToMs(string version)
     {
@@ -110,10 +111,10 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         if (
             start == 0
             || end < 0
-            || !int.TryParse(version[start..end], NumberStyles.None, CultureInfo.InvariantCulture, out var year)
+            || !int.TryParse(version[start..end], NumberStyles.None, CultureInfo.InvariantCulture, out var majorVersion)
         )
             return null;
-        return year >= 26 ? 1e-6 : 1e-3;
+        return majorVersion >= 26 ? 1e-6 : 1e-3;
     }
 
     // txn_restarts itself is a histogram, so its sum and count are not restart causes.

@@ -12,7 +12,7 @@ internal sealed class CockroachSource : ISampleSource
 
     private readonly HttpClient _http;
     private readonly TimeProvider _time;
-    private readonly Uri[] _pages;
+    private readonly Uri[] _metricUris;
     private readonly string _version;
     private readonly CockroachMetrics _metrics;
 
@@ -27,7 +27,7 @@ internal sealed class CockroachSource : ISampleSource
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         _time = time;
-        _pages = [.. nodes.Select(node => new Uri(node, "/_status/vars"))];
+        _metricUris = [.. nodes.Select(node => new Uri(node, "/_status/vars"))];
         _version = version;
         _metrics = new CockroachMetrics(time, nodes.Count, nodes.All(node => node.IsLoopback) ? 1 : nodes.Count);
     }
@@ -35,8 +35,8 @@ internal sealed class CockroachSource : ISampleSource
     public async Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
         using CancellationTokenSource timeout = new(ResponseTimeout, _time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        var texts = await Task.WhenAll(_pages.Select(page => _http.GetStringAsync(page, end.Token)));
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        var texts = await Task.WhenAll(_metricUris.Select(page => _http.GetStringAsync(page, linkedSource.Token)));
         _metrics.Translate(PrometheusText.Parse(string.Join('\n', texts)), _version, values);
     }
 

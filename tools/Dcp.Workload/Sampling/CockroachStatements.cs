@@ -27,11 +27,12 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
         group by 1
         """;
 
-    private Dictionary<string, double[]>? _first;
-    private Dictionary<string, double[]> _last = [];
+    private Dictionary<string, double[]>? _firstTotals;
+    private Dictionary<string, double[]> _lastTotals = [];
 
     /// <summary>Statements executed between the first reading and the last.</summary>
-    public IReadOnlyList<StatementActivity> Statements => _first is null ? [] : Difference(_first, _last);
+    public IReadOnlyList<StatementActivity> Statements =>
+        _firstTotals is null ? [] : Difference(_firstTotals, _lastTotals);
 
     internal static IReadOnlyList<StatementActivity> Difference(
         IReadOnlyDictionary<string, double[]> first,
@@ -58,10 +59,10 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
         NpgsqlConnection connection,
         IDictionary<string, double> values,
         CancellationToken cancellation
-    ) => _first ??= await QueryAsync(connection, cancellation);
+    ) => _firstTotals ??= await QueryAsync(connection, cancellation);
 
     protected override async Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
-        _last = await QueryAsync(connection, cancellation);
+        _lastTotals = await QueryAsync(connection, cancellation);
 
     private static StatementActivity Describe(string text, double[] totals) =>
         new(

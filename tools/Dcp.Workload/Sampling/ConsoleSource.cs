@@ -15,20 +15,20 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     private readonly List<Reading> _readings = [];
     private SimpleQueryClient? _client;
     private double _maxWaitMs;
-    private double _wait;
-    private double _lastWait;
+    private double _waitMicroseconds;
+    private double _lastWaitCounter;
     private double _assignments;
-    private double _lastAssignments;
+    private double _lastAssignmentCounter;
 
     /// <summary>Queries once to verify that the URI leads to an admin console.</summary>
     /// <exception cref="ExternalFailureException">The console cannot be reached or does not answer.</exception>
     public async Task VerifyAsync(CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(FirstResponseTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(FirstResponseTimeout);
         try
         {
-            await ReadAsync(new Dictionary<string, double>(), limit.Token);
+            await ReadAsync(new Dictionary<string, double>(), timeout.Token);
             _readings.Clear();
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
@@ -114,12 +114,14 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
             );
         }
 
-        _wait += Delta(wait, ref _lastWait);
-        _assignments += Delta(assignments, ref _lastAssignments);
-        _readings.Add(new Reading(time.GetUtcNow(), _wait, _assignments, _maxWaitMs));
+        _waitMicroseconds += Delta(wait, ref _lastWaitCounter);
+        _assignments += Delta(assignments, ref _lastAssignmentCounter);
+        _readings.Add(new Reading(time.GetUtcNow(), _waitMicroseconds, _assignments, _maxWaitMs));
     }
 
-    /// <summary>A counter that decreased has been reset, for example by a restart of the pooler.</summary>
+    /// <summary>
+    /// Returns a counter's increase. One that decreased has been reset, for example by a restart of the pooler.
+    /// </summary>
     private static double Delta(double total, ref double last)
     {
         var delta = total >= last ? total - last : total;

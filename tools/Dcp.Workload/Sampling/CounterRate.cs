@@ -5,7 +5,7 @@ internal sealed class CounterRate(TimeProvider time)
 {
     private double _lastTotal;
     private long _lastTime;
-    private bool _started;
+    private bool _hasReading;
 
     /// <summary>
     /// Increase per second since the last reading; null on the first reading and after a counter reset.
@@ -16,8 +16,8 @@ internal sealed class CounterRate(TimeProvider time)
     public double? Update(double total, long now)
     {
         var seconds = time.GetElapsedTime(_lastTime, now).TotalSeconds;
-        double? rate = _started && seconds > 0 && total >= _lastTotal ? (total - _lastTotal) / seconds : null;
-        (_lastTotal, _lastTime, _started) = (total, now, true);
+        double? rate = _hasReading && seconds > 0 && total >= _lastTotal ? (total - _lastTotal) / seconds : null;
+        (_lastTotal, _lastTime, _hasReading) = (total, now, true);
         return rate;
     }
 }

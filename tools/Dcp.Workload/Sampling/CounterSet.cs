@@ -5,7 +5,7 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal sealed class CounterSet(TimeProvider time)
 {
-    private IReadOnlyDictionary<string, double> _last = new Dictionary<string, double>();
+    private IReadOnlyDictionary<string, double> _lastTotals = new Dictionary<string, double>();
     private long _lastTime;
 
     /// <summary>Returns the increase since the last reading.</summary>
@@ -15,12 +15,12 @@ internal sealed class CounterSet(TimeProvider time)
         Dictionary<string, double> deltas = new(StringComparer.Ordinal);
         foreach (var (name, total) in totals)
         {
-            if (_last.TryGetValue(name, out var before) && total >= before)
+            if (_lastTotals.TryGetValue(name, out var before) && total >= before)
                 deltas[name] = total - before;
         }
 
         CounterDeltas result = new(time.GetElapsedTime(_lastTime, now).TotalSeconds, deltas);
-        _last = totals;
+        _lastTotals = totals;
         _lastTime = now;
         return result;
     }
@@ -36,8 +36,10 @@ internal sealed class CounterDeltas(double seconds, IReadOnlyDictionary<string, 
     /// <summary>
     /// Increase of one counter divided by that of another (a mean); null if the latter did not change.
     /// </summary>
-    public double? Ratio(string total, string count) =>
-        deltas.TryGetValue(total, out var delta) && deltas.TryGetValue(count, out var countDelta) && countDelta > 0
+    public double? Ratio(string totalName, string countName) =>
+        deltas.TryGetValue(totalName, out var delta)
+        && deltas.TryGetValue(countName, out var countDelta)
+        && countDelta > 0
             ? delta / countDelta
             : null;
 

@@ -18,11 +18,11 @@ internal sealed class HistogramDelta
 
         // The server may omit empty buckets. A missing bucket has the cumulative count of the next lower one.
         List<(double Bound, double Count)> deltas = [];
-        double carried = 0;
+        double previousCount = 0;
         foreach (var (bound, total) in cumulative)
         {
-            carried = before.TryGetValue(bound, out var previous) ? previous : carried;
-            deltas.Add((bound, total - carried));
+            previousCount = before.TryGetValue(bound, out var previous) ? previous : previousCount;
+            deltas.Add((bound, total - previousCount));
         }
 
         if (deltas[^1].Count <= 0 || deltas.Any(bucket => bucket.Count < 0))
@@ -37,10 +37,10 @@ internal sealed class HistogramDelta
     {
         var rank = quantile * buckets[^1].Count;
         var index = buckets.FindIndex(bucket => bucket.Count >= rank);
-        var (lower, below) = index > 0 ? buckets[index - 1] : (0, 0);
+        var (lower, countBelow) = index > 0 ? buckets[index - 1] : (0, 0);
         var (upper, count) = buckets[index];
         if (double.IsPositiveInfinity(upper))
             return lower;
-        return count > below ? lower + ((upper - lower) * (rank - below) / (count - below)) : upper;
+        return count > countBelow ? lower + ((upper - lower) * (rank - countBelow) / (count - countBelow)) : upper;
     }
 }

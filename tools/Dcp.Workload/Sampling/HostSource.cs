@@ -8,7 +8,7 @@ internal sealed class HostSource : ISampleSource
 {
     private readonly ProcFiles _proc;
     private readonly CounterSet _counters;
-    private (long Busy, long Total)? _last;
+    private (long Busy, long Total)? _lastTicks;
 
     public HostSource(TimeProvider time)
         : this(new ProcFiles(), time) { }
@@ -21,10 +21,10 @@ internal sealed class HostSource : ISampleSource
 
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
-        var now = _proc.HostTicks();
-        if (now is { } current && _last is { } before && current.Total > before.Total)
+        var ticks = _proc.HostTicks();
+        if (ticks is { } current && _lastTicks is { } before && current.Total > before.Total)
             values[MetricTable.HostCpu] = 100.0 * (current.Busy - before.Busy) / (current.Total - before.Total);
-        _last = now;
+        _lastTicks = ticks;
 
         Dictionary<string, double> totals = [];
         if (_proc.DiskRequests() is { } disks)

@@ -49,8 +49,8 @@ internal static class MetricTable
     public static readonly string ServiceP99 = Add("db.service.p99.ms", "ms");
     public static readonly string KvP50 = Add("db.kv.p50.ms", "ms");
     public static readonly string KvP99 = Add("db.kv.p99.ms", "ms");
-    public static readonly string BlockRead = Add("db.block.read.ms", "ms");
-    public static readonly string WalSync = Add("db.wal.sync.ms", "ms");
+    public static readonly string BlockReadTime = Add("db.block.read.ms", "ms");
+    public static readonly string WalSyncTime = Add("db.wal.sync.ms", "ms");
     public static readonly string WalSyncP99 = Add("db.wal.sync.p99.ms", "ms");
     public static readonly string WalSyncs = Add("db.wal.sync.rate", "/s");
     public static readonly string CommitMean = Add("db.commit.mean.ms", "ms");
@@ -72,7 +72,7 @@ internal static class MetricTable
     public static readonly string TokensExhausted = Add("db.tokens_exhausted.ms", "ms");
 
     /// <summary>Admission wait, p99.</summary>
-    public static readonly string QueueP99 = Add("db.queue.p99.ms", "ms");
+    public static readonly string AdmissionWaitP99 = Add("db.queue.p99.ms", "ms");
 
     /// <summary>Database processes waiting for a CPU.</summary>
     public static readonly string RunQueue = Add("db.cpu.queue", "");
@@ -95,7 +95,7 @@ internal static class MetricTable
     public static readonly string PoolerServersActive = Add("dcp.servers.active", "");
     public static readonly string PoolerServersIdle = Add("dcp.servers.idle", "");
     public static readonly string PoolerMaxWait = Add("dcp.maxwait.ms", "ms");
-    public static readonly string LoadCpu = Add("load.cpu.percent", "% of the host");
+    public static readonly string GeneratorCpu = Add("load.cpu.percent", "% of the host");
     public static readonly string HostCpu = Add("host.cpu.percent", "% of the host");
 
     /// <summary>Share of time in which at least one process on the host waited for a CPU.</summary>

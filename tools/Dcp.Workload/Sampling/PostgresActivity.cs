@@ -43,8 +43,8 @@ internal sealed class PostgresActivity(int? cores)
         if (!statements.IsAvailable || values[MetricTable.WaitingForLock] == 0)
             return;
         var waits = await connection.ReadAsync(LockWaitsQuery, row => (row.GetInt64(0), row.GetInt64(1)), cancellation);
-        foreach (var (statement, sessions) in waits)
-            statements.AddLockWaits(statement, sessions);
+        foreach (var (queryId, sessions) in waits)
+            statements.AddLockWaits(queryId, sessions);
     }
 
     private async Task ReadSessionsAsync(

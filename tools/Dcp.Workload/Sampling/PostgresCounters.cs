@@ -68,13 +68,13 @@ internal sealed class PostgresCounters(TimeProvider time)
         Translate(totals, columns["timed"] is true, columns["wal_timed"] is true, values);
     }
 
-    /// <param name="isTimed">
+    /// <param name="isIoTimed">
     /// True if the server times block reads. Otherwise it reports 0, which must be ignored.
     /// </param>
     /// <param name="isWalTimed">The same for WAL syncs.</param>
     internal void Translate(
         IReadOnlyDictionary<string, double> totals,
-        bool isTimed,
+        bool isIoTimed,
         bool isWalTimed,
         IDictionary<string, double> values
     )
@@ -88,10 +88,10 @@ internal sealed class PostgresCounters(TimeProvider time)
         values.SetIfKnown(MetricTable.BlockWrites, deltas.Rate("writes"));
         values.SetIfKnown(MetricTable.SessionWrites, deltas.Rate("session_writes"));
         values.SetIfKnown(MetricTable.WalSyncs, deltas.Rate("syncs"));
-        if (isTimed)
-            values.SetIfKnown(MetricTable.BlockRead, deltas.Ratio("blk_read_time", "blks_read"));
+        if (isIoTimed)
+            values.SetIfKnown(MetricTable.BlockReadTime, deltas.Ratio("blk_read_time", "blks_read"));
         if (isWalTimed)
-            values.SetIfKnown(MetricTable.WalSync, deltas.Ratio("sync_time", "syncs"));
+            values.SetIfKnown(MetricTable.WalSyncTime, deltas.Ratio("sync_time", "syncs"));
     }
 
     private static string GetQuery(int version) =>

@@ -25,12 +25,12 @@ internal sealed class PostgresStatements(TimeProvider time)
         where dbid = (select oid from pg_database where datname = current_database()) and queryid = any($1)
         """;
 
-    private readonly Dictionary<long, Totals> _last = [];
+    private readonly Dictionary<long, Totals> _lastTotals = [];
     private readonly List<StatementDelta> _deltas = [];
     private readonly Dictionary<long, string> _texts = [];
-    private readonly HashSet<long> _commits = [];
+    private readonly HashSet<long> _commitQueryIds = [];
     private DateTimeOffset _lastTime;
-    private bool _isFirst = true;
+    private bool _isFirstReading = true;
 
     /// <summary>True if the extension is installed and readable.</summary>
     public bool IsAvailable { get; private set; }
@@ -62,15 +62,15 @@ internal sealed class PostgresStatements(TimeProvider time)
             row => KeyValuePair.Create(row.GetInt64(0), new Totals(row.GetInt64(1), row.GetDouble(2), row.GetInt64(3))),
             cancellation
         );
-        Dictionary<long, Totals> now = new(rows);
-        await ReadTextsAsync(connection, [.. now.Keys.Where(id => !_texts.ContainsKey(id))], cancellation);
-        Add(now, values);
+        Dictionary<long, Totals> currentTotals = new(rows);
+        await ReadTextsAsync(connection, [.. currentTotals.Keys.Where(id => !_texts.ContainsKey(id))], cancellation);
+        AddReading(currentTotals, values);
     }
 
     /// <summary>Records that a sample found this many sessions waiting for a lock in this statement.</summary>
     public void AddLockWaits(long id, long sessions)
     {
-        if (!_isFirst)
+        if (!_isFirstReading)
             _deltas.Add(
                 new StatementDelta(
                     time.GetUtcNow(),
@@ -103,40 +103,40 @@ internal sealed class PostgresStatements(TimeProvider time)
                 .Take(MaxStatements),
         ];
 
-    internal void Add(IReadOnlyDictionary<long, Totals> now, IDictionary<string, double> values)
+    internal void AddReading(IReadOnlyDictionary<long, Totals> currentTotals, IDictionary<string, double> values)
     {
         var readAt = time.GetUtcNow();
         var seconds = (readAt - _lastTime).TotalSeconds;
         Totals all = default;
         Totals commits = default;
-        foreach (var (id, totals) in now)
+        foreach (var (id, totals) in currentTotals)
         {
             // A new statement counts from zero, and so does one whose counters were reset.
-            var before = _last.GetValueOrDefault(id);
+            var before = _lastTotals.GetValueOrDefault(id);
             var increase = totals.Calls >= before.Calls ? totals - before : totals;
-            _last[id] = totals;
-            if (_isFirst || increase.Calls == 0)
+            _lastTotals[id] = totals;
+            if (_isFirstReading || increase.Calls == 0)
                 continue;
             _deltas.Add(new StatementDelta(readAt, id, increase, 0));
             all += increase;
-            if (_commits.Contains(id))
+            if (_commitQueryIds.Contains(id))
                 commits += increase;
         }
 
-        if (!_isFirst && seconds > 0)
+        if (!_isFirstReading && seconds > 0)
         {
             values[MetricTable.Queries] = all.Calls / seconds;
             values.SetIfKnown(MetricTable.StatementMean, all.Calls > 0 ? all.Milliseconds / all.Calls : null);
             values.SetIfKnown(MetricTable.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
         }
 
-        (_lastTime, _isFirst) = (readAt, false);
+        (_lastTime, _isFirstReading) = (readAt, false);
     }
 
     internal void AddText(long id, string text)
     {
         if (text.Trim().Equals("commit", StringComparison.OrdinalIgnoreCase))
-            _commits.Add(id);
+            _commitQueryIds.Add(id);
         var oneLine = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         _texts[id] = oneLine.Length <= MaxTextLength ? oneLine : oneLine[..MaxTextLength] + " …";
     }

@@ -111,7 +111,7 @@ internal sealed class ProcFiles(string root = "/proc")
     /// <summary>
     /// The main thread's run queue wait in nanoseconds, and its number of time slices; null if the process has exited.
     /// </summary>
-    public (long WaitNanoseconds, long Turns)? RunQueue(int pid)
+    public (long WaitNanoseconds, long TimeSlices)? RunQueue(int pid)
     {
         var fields = ReadText($"{pid}/schedstat")?.Split(' ', StringSplitOptions.TrimEntries) ?? [];
         return fields.Length < 3 ? null : (ParseNumber(fields[1]), ParseNumber(fields[2]));

@@ -17,9 +17,9 @@ internal sealed class ProcessSource : ISampleSource
     private readonly string _cpuKey;
     private readonly string? _memoryKey;
     private readonly TimeProvider _time;
-    private readonly CounterRate _cpu;
+    private readonly CounterRate _cpuRate;
     private readonly int _cores;
-    private readonly Dictionary<int, long> _memory = [];
+    private readonly Dictionary<int, long> _memoryByPid = [];
     private readonly Queue<int> _memoryReadQueue = new();
 
     /// <param name="memoryKey">Null to skip memory.</param>
@@ -33,24 +33,25 @@ internal sealed class ProcessSource : ISampleSource
         _cpuKey = cpuKey;
         _memoryKey = memoryKey;
         _time = time;
-        _cpu = new CounterRate(time);
+        _cpuRate = new CounterRate(time);
         _cores = proc.Cores();
     }
 
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
         var startedAt = _time.GetTimestamp();
-        if (_proc.CpuTicks(_pid) is not { } root)
+        if (_proc.CpuTicks(_pid) is not { } parentTicks)
             return Task.CompletedTask;
         var children = _proc.Children(_pid);
 
         // A child's time moves to the parent's reaped children when it ends, so the sum only grows.
-        var ticks = root.Self + root.ReapedChildren + children.Sum(child => _proc.CpuTicks(child)?.Self ?? 0);
+        var ticks =
+            parentTicks.Self + parentTicks.ReapedChildren + children.Sum(child => _proc.CpuTicks(child)?.Self ?? 0);
 
         // On a saturated host, reading hundreds of processes takes seconds, so the values are timestamped at the
         // midpoint. Otherwise a fast reading after a slow one could show more CPU than the host has.
         var middle = startedAt + ((_time.GetTimestamp() - startedAt) / 2);
-        if (_cpu.Update(ticks, middle) is { } rate)
+        if (_cpuRate.Update(ticks, middle) is { } rate)
             values[_cpuKey] = Math.Min(100, 100 * rate / ProcFiles.TicksPerSecond / _cores);
         if (_memoryKey is not null && ReadMemory([_pid, .. children]) is var bytes and > 0)
             values[_memoryKey] = bytes / (1024.0 * 1024);
@@ -61,23 +62,23 @@ internal sealed class ProcessSource : ISampleSource
 
     private long ReadMemory(HashSet<int> pids)
     {
-        foreach (var exited in _memory.Keys.Where(pid => !pids.Contains(pid)).ToArray())
-            _memory.Remove(exited);
-        foreach (var pid in pids.Where(pid => !_memory.ContainsKey(pid)))
+        foreach (var exited in _memoryByPid.Keys.Where(pid => !pids.Contains(pid)).ToArray())
+            _memoryByPid.Remove(exited);
+        foreach (var pid in pids.Where(pid => !_memoryByPid.ContainsKey(pid)))
         {
-            _memory[pid] = 0;
+            _memoryByPid[pid] = 0;
             _memoryReadQueue.Enqueue(pid);
         }
 
         for (var reads = Math.Min(MemoryReadsPerSecond, _memoryReadQueue.Count); reads > 0; reads--)
         {
             var pid = _memoryReadQueue.Dequeue();
-            if (!_memory.ContainsKey(pid))
+            if (!_memoryByPid.ContainsKey(pid))
                 continue;
-            _memory[pid] = _proc.ProportionalMemory(pid) ?? 0;
+            _memoryByPid[pid] = _proc.ProportionalMemory(pid) ?? 0;
             _memoryReadQueue.Enqueue(pid);
         }
 
-        return _memory.Values.Sum();
+        return _memoryByPid.Values.Sum();
     }
 }

@@ -9,7 +9,7 @@ internal sealed class RunQueueSource : ISampleSource
     private readonly ProcFiles _proc;
     private readonly int _pid;
     private readonly TimeProvider _time;
-    private Dictionary<int, (long Wait, long Turns)>? _last;
+    private Dictionary<int, (long Wait, long TimeSlices)>? _lastReadings;
     private long _lastTime;
 
     public RunQueueSource(int pid, TimeProvider time)
@@ -25,16 +25,16 @@ internal sealed class RunQueueSource : ISampleSource
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
         var time = _time.GetTimestamp();
-        Dictionary<int, (long Wait, long Turns)> now = [];
+        Dictionary<int, (long Wait, long TimeSlices)> readings = [];
         foreach (var pid in (int[])[_pid, .. _proc.Children(_pid)])
         {
             if (_proc.RunQueue(pid) is { } reading)
-                now[pid] = reading;
+                readings[pid] = reading;
         }
 
-        if (_last is not null && now.Count > 0)
-            Add(now, _last, _time.GetElapsedTime(_lastTime, time), values);
-        (_last, _lastTime) = (now, time);
+        if (_lastReadings is not null && readings.Count > 0)
+            AddMetrics(readings, _lastReadings, _time.GetElapsedTime(_lastTime, time), values);
+        (_lastReadings, _lastTime) = (readings, time);
         return Task.CompletedTask;
     }
 
@@ -44,16 +44,16 @@ internal sealed class RunQueueSource : ISampleSource
     /// The wait between a process's last reading and its exit is lost, so the result is slightly too low with many
     /// short sessions.
     /// </remarks>
-    private static void Add(
-        Dictionary<int, (long Wait, long Turns)> now,
-        Dictionary<int, (long Wait, long Turns)> before,
+    private static void AddMetrics(
+        Dictionary<int, (long Wait, long TimeSlices)> readings,
+        Dictionary<int, (long Wait, long TimeSlices)> before,
         TimeSpan time,
         IDictionary<string, double> values
     )
     {
         double nanoseconds = 0;
         long slices = 0;
-        foreach (var (pid, (wait, count)) in now)
+        foreach (var (pid, (wait, count)) in readings)
         {
             // All of a new process's wait time falls after the previous reading.
             (long wait, long slices) previous = before.GetValueOrDefault(pid);

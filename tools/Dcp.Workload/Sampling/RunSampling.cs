@@ -15,7 +15,7 @@ internal sealed class RunSampling : IAsyncDisposable
     private readonly ConsoleSource? _console;
     private readonly PostgresSource? _postgres;
     private readonly CockroachStatements? _cockroach;
-    private readonly string _settings;
+    private readonly string _serverSettings;
 
     private RunSampling(
         List<ISampleSource> sources,
@@ -29,7 +29,7 @@ internal sealed class RunSampling : IAsyncDisposable
         _console = console;
         _postgres = postgres;
         _cockroach = cockroach;
-        _settings = settings;
+        _serverSettings = settings;
         _sampler = Sampler.Start(sources, time);
     }
 
@@ -48,7 +48,7 @@ internal sealed class RunSampling : IAsyncDisposable
         List<ISampleSource> sources =
         [
             new HostSource(time),
-            new ProcessSource(Environment.ProcessId, MetricTable.LoadCpu, null, time),
+            new ProcessSource(Environment.ProcessId, MetricTable.GeneratorCpu, null, time),
         ];
         var databasePid = isCockroach ? null : options.DatabasePid ?? FindLocalPid(uri);
         if (databasePid is { } pid)
@@ -61,8 +61,8 @@ internal sealed class RunSampling : IAsyncDisposable
         if (options.ConsoleUri is not null)
         {
             var consoleUri = PostgresUri.ParseConsole(options.ConsoleUri);
-            if ((options.PoolerPid ?? FindLocalPid(consoleUri)) is { } pooler)
-                sources.Add(new ProcessSource(pooler, MetricTable.PoolerCpu, MetricTable.PoolerMemory, time));
+            if ((options.PoolerPid ?? FindLocalPid(consoleUri)) is { } poolerPid)
+                sources.Add(new ProcessSource(poolerPid, MetricTable.PoolerCpu, MetricTable.PoolerMemory, time));
             console = new ConsoleSource(consoleUri, null, time);
             sources.Add(console);
         }
@@ -93,11 +93,11 @@ internal sealed class RunSampling : IAsyncDisposable
     public async Task<RunResult> AddToAsync(RunResult result)
     {
         var samples = await _sampler.StopAsync(result.StartTime);
-        var opening = _sampler.GetSamplesBefore(result.StartTime);
+        var earlySamples = _sampler.GetSamplesBefore(result.StartTime);
         Dictionary<string, string> options = new(result.Options);
         options.TryAdd("host", HostDescription.Read());
-        if (_settings.Length > 0)
-            options.TryAdd("server", _settings);
+        if (_serverSettings.Length > 0)
+            options.TryAdd("server", _serverSettings);
         return result with
         {
             Samples =
@@ -106,7 +106,7 @@ internal sealed class RunSampling : IAsyncDisposable
             ],
             Opening =
             [
-                .. from sample in opening
+                .. from sample in earlySamples
                 where sample.Values.ContainsKey(MetricTable.NewSessions)
                 select sample with
                 {
@@ -135,24 +135,24 @@ internal sealed class RunSampling : IAsyncDisposable
     }
 
     /// <summary>Reads the server's version and the settings that affect the results.</summary>
-    private static async Task<(ServerIdentity Server, string Settings)> QueryServerAsync(
+    private static async Task<(ServerIdentity Server, string SettingsSql)> QueryServerAsync(
         PostgresUri uri,
         CancellationToken cancellation
     )
     {
-        const string Settings = """
+        const string SettingsSql = """
             select string_agg(name || ' = ' || current_setting(name), ', ' order by name) from pg_settings
             where name in ('fsync', 'synchronous_commit', 'shared_buffers', 'max_connections', 'max_wal_size', 'track_io_timing',
                 'track_wal_io_timing')
             """;
-        await using var data = CreateDataSource(uri);
+        await using var dataSource = CreateDataSource(uri);
         try
         {
-            await using var connection = await data.OpenConnectionAsync(cancellation);
+            await using var connection = await dataSource.OpenConnectionAsync(cancellation);
             var server = await ServerIdentity.QueryAsync(connection, cancellation);
             if (server.Dialect == Dialect.CockroachDb)
                 return (server, "");
-            return (server, await connection.QueryScalarAsync<string>(Settings, cancellation) ?? "");
+            return (server, await connection.QueryScalarAsync<string>(SettingsSql, cancellation) ?? "");
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {

@@ -104,10 +104,10 @@ internal sealed class Sampler : IAsyncDisposable
 
     private async Task FinishAsync(ISampleSource source)
     {
-        using CancellationTokenSource limit = new(FinishTimeout, _time);
+        using CancellationTokenSource timeout = new(FinishTimeout, _time);
         try
         {
-            await source.FinishAsync(limit.Token);
+            await source.FinishAsync(timeout.Token);
         }
         catch (Exception)
         {

@@ -28,14 +28,14 @@ internal static class HistogramCodec
     public static byte[] Encode(HistogramBase histogram)
     {
         using MemoryStream payload = new();
-        var next = 0;
+        var nextIndex = 0;
         foreach (var recorded in histogram.RecordedValues())
         {
             var index = IndexOf(recorded.ValueIteratedTo);
-            if (index > next)
-                WriteNumber(payload, next - index);
+            if (index > nextIndex)
+                WriteNumber(payload, nextIndex - index);
             WriteNumber(payload, recorded.CountAtValueIteratedTo);
-            next = index + 1;
+            nextIndex = index + 1;
         }
 
         Span<byte> header = stackalloc byte[HeaderLength];
@@ -82,7 +82,7 @@ internal static class HistogramCodec
         {
             var header = new byte[HeaderLength];
             zlib.ReadExactly(header);
-            var payload = new byte[CheckHeader(header)];
+            var payload = new byte[ReadPayloadLength(header)];
             zlib.ReadExactly(payload);
             AddCounts(histogram, payload);
         }
@@ -92,7 +92,7 @@ internal static class HistogramCodec
         }
     }
 
-    private static int CheckHeader(ReadOnlySpan<byte> header)
+    private static int ReadPayloadLength(ReadOnlySpan<byte> header)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(header[4..]);
         var isSupported =
@@ -134,9 +134,9 @@ internal static class HistogramCodec
     private static long ValueAt(int index)
     {
         var bucket = (index >> HalfMagnitude) - 1;
-        long part = (index & (HalfCount - 1)) + HalfCount;
-        return bucket < 0 ? part - HalfCount
-            : bucket < 63 - HalfMagnitude - 1 ? part << bucket
+        long subBucket = (index & (HalfCount - 1)) + HalfCount;
+        return bucket < 0 ? subBucket - HalfCount
+            : bucket < 63 - HalfMagnitude - 1 ? subBucket << bucket
             : long.MaxValue;
     }
 

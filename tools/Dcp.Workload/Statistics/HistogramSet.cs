@@ -35,18 +35,18 @@ internal sealed class HistogramSet
 
     public OperationResult ToResult(string operation, int threads)
     {
-        var h = Find(operation) ?? new LatencyHistogram();
+        var histogram = Find(operation) ?? new LatencyHistogram();
         return new OperationResult(
             operation,
             threads,
-            h.Count,
-            h.MeanMs,
-            h.PercentileMs(50),
-            h.PercentileMs(90),
-            h.PercentileMs(95),
-            h.PercentileMs(99),
-            h.MaxMs,
-            h.ToBase64()
+            histogram.Count,
+            histogram.MeanMs,
+            histogram.PercentileMs(50),
+            histogram.PercentileMs(90),
+            histogram.PercentileMs(95),
+            histogram.PercentileMs(99),
+            histogram.MaxMs,
+            histogram.ToBase64()
         );
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Statistics;
 internal sealed class OperationRecorder(string name)
 {
     private readonly Lock _gate = new();
-    private readonly LatencyHistogram _interval = new();
+    private readonly LatencyHistogram _latencies = new();
     private long _skipped;
 
     public string Name => name;
@@ -14,7 +14,7 @@ internal sealed class OperationRecorder(string name)
     public void Record(TimeSpan latency)
     {
         lock (_gate)
-            _interval.Record(latency);
+            _latencies.Record(latency);
     }
 
     /// <summary>Records that a cycle skipped the operation.</summary>
@@ -28,10 +28,10 @@ internal sealed class OperationRecorder(string name)
     {
         lock (_gate)
         {
-            if (_interval.Count == 0)
+            if (_latencies.Count == 0)
                 return null;
-            var encoded = _interval.ToBase64();
-            _interval.Reset();
+            var encoded = _latencies.ToBase64();
+            _latencies.Reset();
             return encoded;
         }
     }

@@ -3,10 +3,10 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Statistics;
 
 /// <summary>Merges results of the same work, from several load generators or from consecutive runs.</summary>
-/// <param name="threads">Combines the parts' client counts.</param>
-internal sealed class ResultMerger(Func<IEnumerable<int>, int> threads)
+/// <param name="combineThreads">Combines the parts' client counts.</param>
+internal sealed class ResultMerger(Func<IEnumerable<int>, int> combineThreads)
 {
-    /// <summary>Null if there are none.</summary>
+    /// <summary>Merges the results of one operation; null if there are none.</summary>
     public OperationResult? Merge(IEnumerable<OperationResult?> parts)
     {
         OperationResult[] results = [.. parts.OfType<OperationResult>()];
@@ -15,13 +15,13 @@ internal sealed class ResultMerger(Func<IEnumerable<int>, int> threads)
         HistogramSet sum = new();
         foreach (var part in results)
             sum.Add(part.Id, LatencyHistogram.FromBase64(part.Histogram));
-        return sum.ToResult(results[0].Id, threads(results.Select(part => part.Threads))) with
+        return sum.ToResult(results[0].Id, combineThreads(results.Select(part => part.Threads))) with
         {
             Skipped = results.All(part => part.Skipped is null) ? null : results.Sum(part => part.Skipped),
         };
     }
 
-    /// <summary>One for each operation.</summary>
+    /// <summary>Returns one merged result for each operation.</summary>
     public IReadOnlyList<OperationResult> MergeByOperation(IEnumerable<OperationResult> parts) =>
         [.. parts.GroupBy(part => part.Id).Select(grouping => Merge(grouping)!)];
 

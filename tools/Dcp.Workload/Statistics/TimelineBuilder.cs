@@ -9,16 +9,16 @@ namespace Dcp.Workload.Statistics;
 internal sealed class TimelineBuilder
 {
     private readonly IReadOnlyList<string> _operations;
-    private readonly int[] _complete;
-    private readonly Dictionary<int, HistogramSet> _open = [];
+    private readonly int[] _reportedUpTo;
+    private readonly Dictionary<int, HistogramSet> _pendingSeconds = [];
     private readonly List<TimelinePoint> _points = [];
-    private int _next;
+    private int _nextSecond;
 
     public TimelineBuilder(IReadOnlyList<string> operations, int workers)
     {
         _operations = operations;
-        _complete = new int[workers];
-        Array.Fill(_complete, -1);
+        _reportedUpTo = new int[workers];
+        Array.Fill(_reportedUpTo, -1);
     }
 
     /// <summary>
@@ -28,8 +28,8 @@ internal sealed class TimelineBuilder
 
     public void Add(int second, string operation, LatencyHistogram latencies)
     {
-        if (!_open.TryGetValue(second, out var set))
-            _open.Add(second, set = new HistogramSet());
+        if (!_pendingSeconds.TryGetValue(second, out var set))
+            _pendingSeconds.Add(second, set = new HistogramSet());
         set.Add(operation, latencies);
     }
 
@@ -39,15 +39,15 @@ internal sealed class TimelineBuilder
     /// </summary>
     public void Complete(int worker, int second)
     {
-        _complete[worker] = second;
-        var complete = _complete.Min();
-        var last = _open.Count == 0 ? _next - 1 : _open.Keys.Max();
-        for (var limit = complete == int.MaxValue ? last : complete; _next <= limit; _next++)
+        _reportedUpTo[worker] = second;
+        var completeUpTo = _reportedUpTo.Min();
+        var lastSecond = _pendingSeconds.Count == 0 ? _nextSecond - 1 : _pendingSeconds.Keys.Max();
+        for (var limit = completeUpTo == int.MaxValue ? lastSecond : completeUpTo; _nextSecond <= limit; _nextSecond++)
         {
-            var set = _open.GetValueOrDefault(_next);
+            var set = _pendingSeconds.GetValueOrDefault(_nextSecond);
             foreach (var operation in _operations)
-                _points.Add(CreatePoint(_next, operation, set?.Find(operation)));
-            _open.Remove(_next);
+                _points.Add(CreatePoint(_nextSecond, operation, set?.Find(operation)));
+            _pendingSeconds.Remove(_nextSecond);
         }
     }
 

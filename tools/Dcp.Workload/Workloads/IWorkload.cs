@@ -65,13 +65,13 @@ internal interface IWorkload
 }
 
 /// <summary>
-/// A workload with its arguments and facts about its data, shared by all clients of a process. Thread-safe.
+/// A workload with its arguments and information about its data, shared by all clients of a process. Thread-safe.
 /// </summary>
 internal interface IWorkloadRun
 {
-    /// <param name="number">The client's zero-based number across all workers.</param>
+    /// <param name="clientNumber">The client's zero-based number across all workers.</param>
     /// <param name="random">The client takes ownership of it.</param>
-    IWorkloadClient CreateClient(int number, Random random, TimeProvider time);
+    IWorkloadClient CreateClient(int clientNumber, Random random, TimeProvider time);
 }
 
 /// <summary>Produces one client's cycles. Used by one task at a time.</summary>

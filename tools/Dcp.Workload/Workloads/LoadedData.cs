@@ -38,7 +38,7 @@ internal sealed partial record LoadedData(long Rows, string RowNoun)
         new Dictionary<string, string>
         {
             [RowNoun] = Rows.ToString(CultureInfo.InvariantCulture),
-            [TableInitializer.FreshName] = "true",
+            [TableInitializer.FreshFlagName] = "true",
         };
 
     public override string ToString() => $"{Rows} {RowNoun}";

@@ -11,7 +11,7 @@ namespace Dcp.Workload.Workloads;
 /// interrupted load there starts over.
 /// </summary>
 /// <param name="commentPrefix">Prefix of each table's comment.</param>
-/// <param name="noun">The word for the main table's rows, such as <c>flights</c>.</param>
+/// <param name="rowNoun">The word for the main table's rows, such as <c>flights</c>.</param>
 /// <param name="schemaVersion">The schema version. Tables with an older version are recreated.</param>
 internal abstract class TableInitializer(
     NpgsqlConnection connection,
@@ -19,15 +19,15 @@ internal abstract class TableInitializer(
     IProgress<string> progress,
     string commentPrefix,
     long rows,
-    string noun,
+    string rowNoun,
     int schemaVersion = 1
 )
 {
     /// <summary>The <c>init</c> flag that recreates the tables even if they exist.</summary>
-    public const string FreshName = "fresh";
+    public const string FreshFlagName = "fresh";
 
-    public static WorkloadArgument Fresh { get; } =
-        WorkloadArgument.Flag(FreshName, "recreate the tables and data even if they exist");
+    public static WorkloadArgument FreshFlag { get; } =
+        WorkloadArgument.Flag(FreshFlagName, "recreate the tables and data even if they exist");
 
     protected NpgsqlConnection Connection => connection;
 
@@ -43,7 +43,7 @@ internal abstract class TableInitializer(
 
     /// <summary>The comment on <see cref="MainTable"/> after a complete load.</summary>
     private string LoadedComment =>
-        $"{commentPrefix}: {rows} {noun}{(schemaVersion == 1 ? "" : $", form {schemaVersion}")}";
+        $"{commentPrefix}: {rows} {rowNoun}{(schemaVersion == 1 ? "" : $", form {schemaVersion}")}";
 
     /// <exception cref="BadInputException">Unrelated tables have the same names.</exception>
     public async Task RunAsync(bool fresh, CancellationToken cancellation)
@@ -51,7 +51,7 @@ internal abstract class TableInitializer(
         var existingTables = await FindTablesAsync(cancellation);
         if (!fresh && existingTables.Count == Tables.Count && existingTables[MainTable] == LoadedComment)
         {
-            progress.Report($"{rows:N0} {noun} are already loaded: nothing to do");
+            progress.Report($"{rows:N0} {rowNoun} are already loaded: nothing to do");
             return;
         }
 
@@ -136,17 +136,17 @@ internal abstract class TableInitializer(
 
     private void CheckOwnership(Dictionary<string, string> existingTables)
     {
-        string[] others =
+        string[] foreignTables =
         [
             .. existingTables
                 .Where(p => !p.Value.StartsWith(commentPrefix, StringComparison.Ordinal))
                 .Select(p => p.Key)
                 .Order(),
         ];
-        if (others.Length > 0)
+        if (foreignTables.Length > 0)
         {
             throw new BadInputException(
-                $"table {string.Join(", ", others)} already exists and was not created by "
+                $"table {string.Join(", ", foreignTables)} already exists and was not created by "
                     + "this workload: drop it, or use another database"
             );
         }

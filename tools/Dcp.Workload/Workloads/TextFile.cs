@@ -50,13 +50,13 @@ internal static class TextFile
         }
         catch (DecoderFallbackException e)
         {
-            var invalidAt = e.BytesUnknown is { Length: > 0 } unknown
+            var invalidPart = e.BytesUnknown is { Length: > 0 } unknown
                 ? $"the byte 0x{unknown[0]:X2}"
                 : "half a character";
-            throw CreateEncodingError(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), invalidAt);
+            throw CreateEncodingError(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), invalidPart);
         }
     }
 
-    private static BadInputException CreateEncodingError(string path, int lines, string what) =>
-        new($"{path}:{lines + 1}: {what} is not valid UTF-8 text; save the file as UTF-8");
+    private static BadInputException CreateEncodingError(string path, int lineIndex, string invalidPart) =>
+        new($"{path}:{lineIndex + 1}: {invalidPart} is not valid UTF-8 text; save the file as UTF-8");
 }

@@ -17,7 +17,7 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
 
     public static async Task<IReadOnlyList<WorkloadCheck>> RunAsync(
         NpgsqlConnection connection,
-        Func<VerificationQueries, Task> checks,
+        Func<VerificationQueries, Task> runChecks,
         CancellationToken cancellation
     )
     {
@@ -27,7 +27,7 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
             cancellation
         );
         await connection.RunAsync("SET TRANSACTION READ ONLY", cancellation);
-        await checks(queries);
+        await runChecks(queries);
         await snapshot.CommitAsync(cancellation);
         return queries._checks;
     }
@@ -41,16 +41,26 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
 
     /// <summary>Runs a check and records its result.</summary>
     /// <param name="checkedRows">Number of rows that the check covers.</param>
-    /// <param name="violations">A query with one text column, which identifies and describes each violation.</param>
-    public async Task CheckAsync(string invariant, long checkedRows, string violations, CancellationToken cancellation)
+    /// <param name="violationsSql">A query with one text column, which identifies and describes each violation.</param>
+    public async Task CheckAsync(
+        string invariant,
+        long checkedRows,
+        string violationsSql,
+        CancellationToken cancellation
+    )
     {
         var found = await connection.ReadAsync(
-            $"SELECT v.what, count(*) OVER () FROM ({violations}) AS v (what) LIMIT {MaxExamples}",
-            row => (What: row.GetString(0), All: row.GetInt64(1)),
+            $"SELECT v.what, count(*) OVER () FROM ({violationsSql}) AS v (what) LIMIT {MaxExamples}",
+            row => (Description: row.GetString(0), TotalCount: row.GetInt64(1)),
             cancellation
         );
         _checks.Add(
-            new WorkloadCheck(invariant, checkedRows, found.FirstOrDefault().All, [.. found.Select(item => item.What)])
+            new WorkloadCheck(
+                invariant,
+                checkedRows,
+                found.FirstOrDefault().TotalCount,
+                [.. found.Select(item => item.Description)]
+            )
         );
     }
 }

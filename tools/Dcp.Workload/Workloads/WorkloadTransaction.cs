@@ -9,7 +9,7 @@ namespace Dcp.Workload.Workloads;
 /// counted separately.
 /// </param>
 /// <param name="IsExplicit">The runner wraps the step in an explicit transaction, even in autocommit mode.</param>
-/// <param name="Retries">Maximum number of retries; null for the runner's default.</param>
+/// <param name="MaxRetries">Maximum number of retries; null for the runner's default.</param>
 /// <param name="Isolation">
 /// The isolation level of the explicit transaction. If unspecified, Npgsql requests READ COMMITTED.
 /// </param>
@@ -18,7 +18,7 @@ internal readonly record struct WorkloadTransaction(
     string Name,
     Func<WorkloadConnection, CancellationToken, Task>? RunAsync,
     bool IsExplicit = false,
-    int? Retries = null,
+    int? MaxRetries = null,
     IsolationLevel Isolation = IsolationLevel.Unspecified,
     bool SkipsAfterFailure = false
 )

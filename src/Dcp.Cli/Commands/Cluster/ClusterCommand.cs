@@ -24,7 +24,7 @@ internal static class ClusterCommand
             ClusterPushCommand.CreateTrial(),
         };
 
-    /// <summary>As <see cref="Verb.WithAction"/>.</summary>
+    /// <summary>Calls <see cref="Verb.WithAction"/> with the cluster commands' interruption message.</summary>
     internal static Command WithAction(this Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
         command.WithAction(
             (parsed, interruption) => action(parsed, interruption.Token),
@@ -63,10 +63,10 @@ internal static class ClusterCommand
         return command.WithAction(
             async (parsed, _) =>
             {
-                var loaded = ReadBundle(parsed.GetRequiredValue(bundle));
-                new ClusterMember().RequireSameCluster(loaded);
-                var changed = await CibUpdater.ApplyAsync(loaded, parsed.GetValue(force));
-                await Console.Out.WriteLineAsync(changed.Count == 0 ? "nothing changed" : string.Join('\n', changed));
+                var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundle));
+                new ClusterMember().RequireSameCluster(loadedBundle);
+                var changes = await CibUpdater.ApplyAsync(loadedBundle, parsed.GetValue(force));
+                await Console.Out.WriteLineAsync(changes.Count == 0 ? "nothing changed" : string.Join('\n', changes));
                 return ExitCode.Success;
             }
         );

@@ -40,7 +40,7 @@ internal static class ClusterInitCommand
         );
     }
 
-    private static async Task<int> RunAsync(string file, string output)
+    private static async Task<int> RunAsync(string file, string outputPath)
     {
         var (config, problems) = ConfigLoader.Load(file);
         ClusterConfig? cluster = null;
@@ -56,22 +56,22 @@ internal static class ClusterInitCommand
             await Console.Error.WriteLineAsync(problem.ToString());
         if (config is null || cluster is null)
             return ExitCode.BadInput;
-        foreach (var device in cluster.Fencing)
+        foreach (var device in cluster.FenceDevices)
             await FenceMetadata.CheckAsync(device);
 
-        var before = File.Exists(output) ? ClusterBundle.Read(output) : null;
-        var bundle = CreateBundle(config, cluster, await File.ReadAllTextAsync(file), before);
-        var differences = before is null ? [] : bundle.FindDifferences(before);
-        if (before is null || differences.Count > 0)
-            bundle.Write(output);
+        var oldBundle = File.Exists(outputPath) ? ClusterBundle.Read(outputPath) : null;
+        var bundle = CreateBundle(config, cluster, await File.ReadAllTextAsync(file), oldBundle);
+        var differences = oldBundle is null ? [] : bundle.FindDifferences(oldBundle);
+        if (oldBundle is null || differences.Count > 0)
+            bundle.Write(outputPath);
         await Console.Out.WriteLineAsync(
-            before is null
-                ? $"{output}: cluster {cluster.Name} with {cluster.Nodes.Count} hosts. This file contains the key, "
-                    + $"so keep it secret. On each host, run: dcp cluster join {Path.GetFileName(output)}"
-            : differences.Count == 0 ? $"{output}: nothing changed"
-            : $"{output}: changed {string.Join(", ", differences)}"
+            oldBundle is null
+                ? $"{outputPath}: cluster {cluster.Name} with {cluster.Nodes.Count} hosts. This file contains the key, "
+                    + $"so keep it secret. On each host, run: dcp cluster join {Path.GetFileName(outputPath)}"
+            : differences.Count == 0 ? $"{outputPath}: nothing changed"
+            : $"{outputPath}: changed {string.Join(", ", differences)}"
         );
-        if (before is not null && bundle.Nodes != before.Nodes)
+        if (oldBundle is not null && bundle.NodesText != oldBundle.NodesText)
             await Console.Out.WriteLineAsync(
                 "the hosts have changed: unless 'dcp cluster push' has done so, run 'dcp cluster leave' on each removed "
                     + "host, 'dcp cluster apply' on one remaining host, and 'dcp cluster join' on each remaining host"
@@ -83,7 +83,7 @@ internal static class ClusterInitCommand
             );
         foreach (var unreachable in await HostCheck.FindUnreachableAsync(bundle))
             await Console.Error.WriteLineAsync($"dcp: {unreachable} does not respond to ping from this host");
-        if (cluster.Fencing.Count == 0 && cluster.WatchdogSeconds is null)
+        if (cluster.FenceDevices.Count == 0 && cluster.WatchdogSeconds is null)
             await Console.Error.WriteLineAsync(
                 "dcp: fence = none: an isolated host keeps its VIPs, so two hosts may hold the same address"
             );

@@ -39,7 +39,7 @@ internal static class ClusterStatusCommand
     }
 }
 
-/// <summary>The state for programs.</summary>
+/// <summary>The output of <c>--json</c>.</summary>
 internal sealed record ClusterReport(
     bool Well,
     IReadOnlyList<ClusterFinding> Findings,
@@ -55,26 +55,26 @@ internal sealed record ClusterReport(
         new(
             findings.Count == 0,
             findings,
-            view.Quorum,
+            view.HasQuorum,
             view.Coordinator,
-            view.Fencing,
-            view.Maintenance,
+            view.IsFencingEnabled,
+            view.IsInMaintenance,
             [
                 .. view.Nodes.Select(node => new ClusterReportHost(
                     node.Name,
-                    node.Unclean ? "unclean"
+                    node.IsUnclean ? "unclean"
                         : node.IsStarting ? "starting"
-                        : node.Online ? "online"
+                        : node.IsOnline ? "online"
                         : "offline",
                     node.ReachesDatabase
                 )),
             ],
-            view.Resources.Where(found => found.IsVip)
-                .ToDictionary(found => found.Name, found => view.FindHost(found.Name))
+            view.Resources.Where(resource => resource.IsVip)
+                .ToDictionary(resource => resource.Name, resource => view.FindHost(resource.Name))
         );
 }
 
-/// <param name="Database">Its dcp reaches a database; null if unknown.</param>
+/// <param name="Database">Whether the host's dcp can reach a database; null if unknown.</param>
 internal sealed record ClusterReportHost(string Name, string State, bool? Database);
 
 [JsonSerializable(typeof(ClusterReport))]

@@ -5,18 +5,18 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>ACCEPT "address"</c>: ends DRAIN, because the address has come to this host or stays there.</summary>
 internal sealed class AcceptCommand() : Command("ACCEPT")
 {
-    internal override Task RunAsync(ConsoleContext call)
+    internal override Task RunAsync(ConsoleContext context)
     {
-        if (IPAddress.TryParse(call.Argument, out var address))
+        if (IPAddress.TryParse(context.Argument, out var address))
         {
-            call.Log(Name);
-            call.Host.Draining.Cancel(address);
-            call.Host.AcceptHeldConnections();
-            call.Complete(Name);
+            context.Log(Name);
+            context.Host.DrainingAddresses.Cancel(address);
+            context.Host.AcceptHeldConnections();
+            context.Complete(Name);
         }
         else
         {
-            call.Error("ACCEPT requires an address in double quotes");
+            context.Error("ACCEPT requires an address in double quotes");
         }
 
         return Task.CompletedTask;

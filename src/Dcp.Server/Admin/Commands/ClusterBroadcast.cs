@@ -10,27 +10,27 @@ internal static class ClusterBroadcast
 {
     private static readonly IReadOnlyList<FieldDescription> s_columns = ColumnList.Parse("node", "answer");
 
-    internal static async Task RunAsync(ConsoleContext call, NodeCommand command)
+    internal static async Task RunAsync(ConsoleContext context, NodeCommand command)
     {
-        if (call.Control.Cluster is not { } cluster)
+        if (context.Control.Cluster is not { } cluster)
         {
-            call.Error("the configuration has no [cluster] section");
+            context.Error("the configuration has no [cluster] section");
             return;
         }
 
-        call.Log($"{command.Name} CLUSTER");
+        context.Log($"{command.Name} CLUSTER");
         var text =
-            call.Time is { } time ? command.Name + Quote(call.Argument) + Quote(time)
-            : call.Argument.Length > 0 ? command.Name + Quote(call.Argument)
+            context.DurationText is { } time ? command.Name + Quote(context.Argument) + Quote(time)
+            : context.Argument.Length > 0 ? command.Name + Quote(context.Argument)
             : command.Name;
-        var running = cluster.RunAsync(text);
-        if (!await call.WaitUntilAsync(() => running.IsCompleted))
+        var resultsTask = cluster.RunAsync(text);
+        if (!await context.WaitUntilAsync(() => resultsTask.IsCompleted))
             return;
-        var results = await running;
+        var results = await resultsTask;
         var failed = results.Where(result => !result.Ok).ToList();
         if (failed.Count == 0)
         {
-            call.Complete(
+            context.Complete(
                 s_columns,
                 results.Select(result => new string?[] { result.Node, result.Text }),
                 command.Name
@@ -38,7 +38,7 @@ internal static class ClusterBroadcast
             return;
         }
 
-        call.Error(
+        context.Error(
             $"{command.Name} failed on {failed.Count} of {results.Count} nodes: "
                 + string.Join("; ", failed.Select(FormatResult)),
             SqlState.SystemError,

@@ -3,11 +3,11 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary>The console's commands by their word.</summary>
 internal static class CommandTable
 {
-    private static readonly ShowCommand s_show = new();
+    private static readonly ShowCommand s_showCommand = new();
 
     private static readonly Dictionary<string, Command> s_byName = new Command[]
     {
-        s_show,
+        s_showCommand,
         new SetCommand(),
         new PauseCommand(),
         new ResumeCommand(),
@@ -27,41 +27,41 @@ internal static class CommandTable
     }.ToDictionary(command => command.Name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Finds and runs a command. Sends an error if <paramref name="text"/> is null or an unknown command.
+    /// Finds and runs a command. Sends an error if <paramref name="parsed"/> is null or an unknown command.
     /// </summary>
-    internal static async Task RunAsync(ConsoleContext call, ParsedCommand? text)
+    internal static async Task RunAsync(ConsoleContext context, ParsedCommand? parsed)
     {
-        if (text is null || Find(text) is not { } command || (!command.TakesArgument && text.Argument.Length > 0))
-            call.SyntaxError();
-        else if (command.NeedsAdmin && !call.IsAdmin)
-            call.Error("admin access needed");
-        else if (text.IsForAllNodes && command is NodeCommand nodeCommand)
-            await ClusterBroadcast.RunAsync(call, nodeCommand);
-        else if (text.IsForAllNodes)
-            call.Error($"{command.Name} does not support CLUSTER");
+        if (parsed is null || Find(parsed) is not { } command || (!command.TakesArgument && parsed.Argument.Length > 0))
+            context.SyntaxError();
+        else if (command.NeedsAdmin && !context.IsAdmin)
+            context.Error("admin access needed");
+        else if (parsed.IsForAllNodes && command is NodeCommand nodeCommand)
+            await ClusterBroadcast.RunAsync(context, nodeCommand);
+        else if (parsed.IsForAllNodes)
+            context.Error($"{command.Name} does not support CLUSTER");
         else
-            await command.RunAsync(call);
+            await command.RunAsync(context);
     }
 
-    /// <summary>Changes a target; <paramref name="text"/> is null if it is invalid.</summary>
-    internal static Task RunAsync(ConsoleContext call, ParsedTargetCommand? text)
+    /// <summary>Changes a target; <paramref name="parsed"/> is null if it is invalid.</summary>
+    internal static Task RunAsync(ConsoleContext context, ParsedTargetCommand? parsed)
     {
-        if (call.IsAdmin)
-            SetTargetCommand.Run(call, text);
+        if (context.IsAdmin)
+            SetTargetCommand.Run(context, parsed);
         else
-            call.Error("admin access needed");
+            context.Error("admin access needed");
         return Task.CompletedTask;
     }
 
     /// <summary>The command, if nodes may send it to each other; otherwise null.</summary>
-    internal static NodeCommand? FindForNodes(ParsedCommand text) => Find(text) as NodeCommand;
+    internal static NodeCommand? FindForNodes(ParsedCommand parsed) => Find(parsed) as NodeCommand;
 
-    private static Command? Find(ParsedCommand text)
+    private static Command? Find(ParsedCommand parsed)
     {
         // Drivers use SELECT to ask for values.
-        var command = text.Verb.Equals("select", StringComparison.OrdinalIgnoreCase)
-            ? s_show
-            : s_byName.GetValueOrDefault(text.Verb);
-        return command is SetCommand == (text.Value is not null) ? command : null;
+        var command = parsed.Verb.Equals("select", StringComparison.OrdinalIgnoreCase)
+            ? s_showCommand
+            : s_byName.GetValueOrDefault(parsed.Verb);
+        return command is SetCommand == (parsed.Value is not null) ? command : null;
     }
 }

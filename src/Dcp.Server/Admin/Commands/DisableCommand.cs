@@ -3,17 +3,17 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>DISABLE db</c>: refuses new clients. Connected ones stay. <c>ENABLE db</c> ends it.</summary>
 internal sealed class DisableCommand(string name, bool isDisabled) : NodeCommand(name)
 {
-    internal override Task RunLocalAsync(CommandContext call)
+    internal override Task RunLocalAsync(CommandContext context)
     {
-        if (call.Argument.Length == 0)
+        if (context.Argument.Length == 0)
         {
-            call.Error("a database is required");
+            context.Error("a database is required");
         }
-        else if (call.FindDatabase(Name.ToLowerInvariant(), mustExist: !isDisabled) is { } database)
+        else if (context.FindDatabase(Name.ToLowerInvariant(), mustExist: !isDisabled) is { } database)
         {
-            call.Log(Name);
+            context.Log(Name);
             database.IsDisabled = isDisabled;
-            call.Complete(Name);
+            context.Complete(Name);
         }
 
         return Task.CompletedTask;

@@ -7,7 +7,7 @@ namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
 /// <c>DRAIN "address [milliseconds]"</c>: prepares the move of a floating address to another host. Its clients are
-/// disconnected with 57P01 between transactions, new ones wait, and the answer comes when none is left. Clients that
+/// disconnected with 57P01 between transactions, new ones wait, and the command returns when none is left. Clients that
 /// are still in a transaction after the time limit (10 s by default) are disconnected too. Until ACCEPT, new clients of
 /// the address are disconnected.
 /// </summary>
@@ -16,48 +16,50 @@ internal sealed class DrainCommand() : Command("DRAIN")
     private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
 
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        var words = call.Argument.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = context.Argument.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (
             words.Length is < 1 or > 2
             || !IPAddress.TryParse(words[0], out var address)
-            || ParseTimeout(words) is not { } limit
+            || ParseTimeout(words) is not { } timeout
         )
         {
-            call.Error("DRAIN requires an address and an optional timeout in milliseconds, in double quotes");
+            context.Error("DRAIN requires an address and an optional timeout in milliseconds, in double quotes");
             return;
         }
 
-        call.Host.Draining.Begin(address);
-        call.Log(Name);
-        var startedAt = call.Session.Reactor.Clock.GetTimestamp();
+        context.Host.DrainingAddresses.Begin(address);
+        context.Log(Name);
+        var startedAt = context.Session.Reactor.Clock.GetTimestamp();
         var hasForcedClose = false;
         while (true)
         {
-            var isTimedOut = call.Session.Reactor.Clock.GetElapsedTime(startedAt) >= limit;
-            var left = await call.Host.DrainAsync(address, force: isTimedOut);
-            if (left == 0)
+            var isTimedOut = context.Session.Reactor.Clock.GetElapsedTime(startedAt) >= timeout;
+            var remainingClients = await context.Host.DrainAsync(address, force: isTimedOut);
+            if (remainingClients == 0)
                 break;
             if (isTimedOut && !hasForcedClose)
-                call.Host.Log.Note($"drain: timed out, disconnecting {Plural.Format(left, "client")} of {address}");
+                context.Host.Log.Note(
+                    $"drain: timed out, disconnecting {Plural.Format(remainingClients, "client")} of {address}"
+                );
             hasForcedClose = isTimedOut;
-            var timer = call.Session.Reactor.Schedule(s_pollInterval, call.Session.Signal.Set);
-            var isAlive = await call.Session.WaitForEventAsync();
+            var timer = context.Session.Reactor.Schedule(s_pollInterval, context.Session.Signal.Set);
+            var isAlive = await context.Session.WaitForEventAsync();
             timer.Cancel();
             if (!isAlive)
                 break;
-            if (call.Host.Draining.IsDraining(address))
+            if (context.Host.DrainingAddresses.IsDraining(address))
                 continue;
-            call.Error($"ACCEPT canceled the drain of {address} before all clients had disconnected");
+            context.Error($"ACCEPT canceled the drain of {address} before all clients had disconnected");
             return;
         }
 
         // dcp does not know whether a frontend's client is in a transaction, so these all stay to the end.
-        call.Control.Frontends.TerminateAt(local => DrainingAddresses.Matches(local, address));
-        call.Host.Draining.Finish(address);
-        call.Host.AcceptHeldConnections();
-        call.Complete(Name);
+        context.Control.Frontends.TerminateAt(local => DrainingAddresses.Matches(local, address));
+        context.Host.DrainingAddresses.Finish(address);
+        context.Host.AcceptHeldConnections();
+        context.Complete(Name);
     }
 
     private static TimeSpan? ParseTimeout(string[] words) =>

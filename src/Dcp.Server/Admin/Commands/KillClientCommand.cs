@@ -6,18 +6,18 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>KILL_CLIENT id</c>: disconnects the client with this id from SHOW CLIENTS.</summary>
 internal sealed class KillClientCommand() : Command("KILL_CLIENT")
 {
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        if (!long.TryParse(call.Argument, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+        if (!long.TryParse(context.Argument, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
         {
-            call.Error("invalid client pointer supplied");
+            context.Error("invalid client pointer supplied");
             return;
         }
 
-        if (await KillAsync(call.Host, id))
-            call.Complete(Name);
+        if (await KillAsync(context.Host, id))
+            context.Complete(Name);
         else
-            call.Error("client not found");
+            context.Error("client not found");
     }
 
     /// <summary>Disconnects a client, unless it is still in login. False if there is none. Any thread.</summary>

@@ -10,30 +10,30 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class KillCommand() : NodeCommand("KILL")
 {
-    internal override async Task RunLocalAsync(CommandContext call)
+    internal override async Task RunLocalAsync(CommandContext context)
     {
-        var host = call.Host;
+        var host = context.Host;
         if (host.Pools.IsAllPaused)
         {
-            call.Error("already suspended/paused");
+            context.Error("already suspended/paused");
             return;
         }
 
         HashSet<Database> databases;
-        if (call.Argument.Length == 0)
+        if (context.Argument.Length == 0)
         {
             databases = [.. host.Pools.All.Select(pool => pool.Database)];
         }
         else
         {
-            if (call.FindDatabase("kill") is not { } database)
+            if (context.FindDatabase("kill") is not { } database)
                 return;
             databases = [database];
         }
 
-        call.Log(Name);
+        context.Log(Name);
         await KillAsync(host, databases);
-        call.Complete(Name);
+        context.Complete(Name);
     }
 
     /// <summary>Pauses these databases, disconnects their clients and closes their servers. Any thread.</summary>
@@ -41,7 +41,7 @@ internal sealed class KillCommand() : NodeCommand("KILL")
     {
         PoolSet.Pause(databases);
         host.Stop(StopRequest.Killed, session => session.Pool is { } pool && databases.Contains(pool.Database));
-        // Each reactor has ended its sessions before it handles this call.
+        // A barrier: each reactor ends the sessions before it handles this call.
         await host.CollectAsync(_ => true);
         foreach (var pool in databases.SelectMany(database => database.AllPools))
         {

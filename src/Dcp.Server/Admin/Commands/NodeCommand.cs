@@ -3,8 +3,8 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary>A command that can also run on all nodes (<c>… CLUSTER</c>), because it needs no console client.</summary>
 internal abstract class NodeCommand(string name, bool takesArgument = true) : Command(name, takesArgument)
 {
-    internal sealed override Task RunAsync(ConsoleContext call) => RunLocalAsync(call);
+    internal sealed override Task RunAsync(ConsoleContext context) => RunLocalAsync(context);
 
-    /// <summary>Runs the command on this node, and answers. On the call's reactor.</summary>
-    internal abstract Task RunLocalAsync(CommandContext call);
+    /// <summary>Runs the command on this node, and responds. On the context's reactor.</summary>
+    internal abstract Task RunLocalAsync(CommandContext context);
 }

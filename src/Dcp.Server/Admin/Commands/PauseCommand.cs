@@ -12,50 +12,50 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class PauseCommand() : NodeCommand("PAUSE")
 {
-    internal override async Task RunLocalAsync(CommandContext call)
+    internal override async Task RunLocalAsync(CommandContext context)
     {
-        var pools = call.Host.Pools;
-        if (pools.IsAllPaused || call.Host.IsSuspended)
+        var pools = context.Host.Pools;
+        if (pools.IsAllPaused || context.Host.IsSuspended)
         {
-            call.Error("already suspended/paused");
+            context.Error("already suspended/paused");
             return;
         }
 
-        if (ServerWait.Begin(call, Name) is not { } wait)
+        if (ServerWait.Begin(context, Name) is not { } wait)
             return;
         Func<bool> isPaused;
-        IEnumerable<Pool> affected;
+        IEnumerable<Pool> affectedPools;
         Action resume;
-        if (call.Argument.Length == 0)
+        if (context.Argument.Length == 0)
         {
-            call.Log(Name);
+            context.Log(Name);
             pools.PauseAll();
-            affected = pools.All;
+            affectedPools = pools.All;
             isPaused = () => pools.IsAllPaused;
             resume = pools.ResumeAll;
         }
         else
         {
-            if (call.FindDatabase("pause") is not { } database)
+            if (context.FindDatabase("pause") is not { } database)
                 return;
-            call.Log(Name);
+            context.Log(Name);
             PoolSet.Pause([database]);
-            affected = database.AllPools;
+            affectedPools = database.AllPools;
             isPaused = () => database.IsPaused;
             resume = () => PoolSet.Resume([database]);
         }
 
-        call.Host.ForEach(PinnedPause.Update);
-        if (!await wait.RunAsync(() => isPaused() ? ServerWaitReporter.GetUnparked(affected) : [], resume))
+        context.Host.ForEach(PinnedPause.Update);
+        if (!await wait.RunAsync(() => isPaused() ? ServerWaitReporter.GetUnparked(affectedPools) : [], resume))
             return;
         if (!isPaused())
         {
-            call.Error("resumed before all server connections were closed");
+            context.Error("resumed before all server connections were closed");
             return;
         }
 
-        if (affected.Sum(pool => pool.Snapshot().Servers.Count) is > 0 and var parked)
-            call.Notice($"pinned clients keep {Plural.Format(parked, "server connection")} open; see SHOW HOLDERS");
-        call.Complete(Name);
+        if (affectedPools.Sum(pool => pool.Snapshot().Servers.Count) is > 0 and var parked)
+            context.Notice($"pinned clients keep {Plural.Format(parked, "server connection")} open; see SHOW HOLDERS");
+        context.Complete(Name);
     }
 }

@@ -4,35 +4,35 @@ namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
 /// <c>RECONNECT_CLIENTS [db [time]]</c>: disconnects all present clients between two transactions, one after the other
-/// within the time, so that they connect again, perhaps to another node. Answers at once, with their number.
+/// within the time, so that they connect again, perhaps to another node. Returns at once, with the number of clients.
 /// </summary>
 internal sealed class ReconnectClientsCommand() : NodeCommand("RECONNECT_CLIENTS")
 {
     private static readonly TimeSpan s_defaultDuration = TimeSpan.FromMinutes(1);
 
-    internal override async Task RunLocalAsync(CommandContext call)
+    internal override async Task RunLocalAsync(CommandContext context)
     {
-        if (call.ParseTime(Name, s_defaultDuration) is not { } duration)
+        if (context.ParseTime(Name, s_defaultDuration) is not { } duration)
             return;
         HashSet<Database> databases;
-        if (call.Argument.Length == 0)
+        if (context.Argument.Length == 0)
         {
-            databases = [.. call.Host.Registry.Databases];
+            databases = [.. context.Host.Registry.Databases];
         }
         else
         {
-            if (call.FindDatabase("reconnect clients of", mustExist: true) is not { } database)
+            if (context.FindDatabase("reconnect clients of", mustExist: true) is not { } database)
                 return;
             databases = [database];
         }
 
-        call.Log(Name);
-        ReconnectWindow round = new(call.Reactor.Now, call.Reactor.ToTicks(duration));
+        context.Log(Name);
+        ReconnectWindow window = new(context.Reactor.Now, context.Reactor.ToTicks(duration));
         foreach (var database in databases)
-            database.PendingReconnect = round;
-        var clients = await call.Host.CollectAsync(session =>
+            database.PendingReconnect = window;
+        var affectedFlags = await context.Host.CollectAsync(session =>
             session.Pool is { } pool && databases.Contains(pool.Database)
         );
-        call.Complete($"{Name} {clients.Count(isOne => isOne)}");
+        context.Complete($"{Name} {affectedFlags.Count(isAffected => isAffected)}");
     }
 }

@@ -5,14 +5,14 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
 {
-    internal override Task RunLocalAsync(CommandContext call)
+    internal override Task RunLocalAsync(CommandContext context)
     {
-        if (call.FindPools("reconnect") is not { } pools)
+        if (context.FindPools("reconnect") is not { } pools)
             return Task.CompletedTask;
-        call.Log(Name);
+        context.Log(Name);
         foreach (var pool in pools)
             pool.Reconnect();
-        call.Complete(Name);
+        context.Complete(Name);
         return Task.CompletedTask;
     }
 }

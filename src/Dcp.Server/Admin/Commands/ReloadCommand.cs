@@ -8,17 +8,17 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: false)
 {
-    internal override async Task RunLocalAsync(CommandContext call)
+    internal override async Task RunLocalAsync(CommandContext context)
     {
-        call.Log(Name);
-        var problems = await call.Reactor.OffloadAsync(() =>
+        context.Log(Name);
+        var problems = await context.Reactor.OffloadAsync(() =>
         {
-            call.Host.Log.Reopen();
-            return call.Control.Reload();
+            context.Host.Log.Reopen();
+            return context.Control.Reload();
         });
         if (problems is null)
-            call.Complete(Name);
+            context.Complete(Name);
         else
-            call.Error("RELOAD failed, see logs for additional details", SqlState.ConfigurationFileError);
+            context.Error("RELOAD failed, see logs for additional details", SqlState.ConfigurationFileError);
     }
 }

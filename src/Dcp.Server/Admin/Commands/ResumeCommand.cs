@@ -6,28 +6,28 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>RESUME [db]</c>: ends PAUSE or KILL.</summary>
 internal sealed class ResumeCommand() : NodeCommand("RESUME")
 {
-    internal override Task RunLocalAsync(CommandContext call)
+    internal override Task RunLocalAsync(CommandContext context)
     {
-        var pools = call.Host.Pools;
-        if (call.Argument.Length == 0)
+        var pools = context.Host.Pools;
+        if (context.Argument.Length == 0)
         {
-            call.Log(Name);
-            if (call.Control.IsShuttingDown)
+            context.Log(Name);
+            if (context.Control.IsShuttingDown)
             {
-                call.Error("pooler is shutting down");
+                context.Error("pooler is shutting down");
                 return Task.CompletedTask;
             }
 
-            if (call.Host.IsSuspended)
+            if (context.Host.IsSuspended)
             {
-                call.Host.Resume();
-                call.Complete(Name);
+                context.Host.Resume();
+                context.Complete(Name);
                 return Task.CompletedTask;
             }
 
             if (!pools.IsAllPaused)
             {
-                call.Error("pooler is not paused/suspended");
+                context.Error("pooler is not paused/suspended");
                 return Task.CompletedTask;
             }
 
@@ -35,20 +35,20 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
         }
         else
         {
-            if (call.FindDatabase("resume", mustExist: true) is not { } database)
+            if (context.FindDatabase("resume", mustExist: true) is not { } database)
                 return Task.CompletedTask;
-            call.Log(Name);
+            context.Log(Name);
             if (!database.IsPaused)
             {
-                call.Error($"database {database.Name} is not paused");
+                context.Error($"database {database.Name} is not paused");
                 return Task.CompletedTask;
             }
 
             PoolSet.Resume([database]);
         }
 
-        call.Host.ForEach(PinnedPause.Update);
-        call.Complete(Name);
+        context.Host.ForEach(PinnedPause.Update);
+        context.Complete(Name);
         return Task.CompletedTask;
     }
 }

@@ -8,27 +8,29 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class SetCommand() : Command("SET", needsAdmin: false)
 {
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
         // All clients may set parameters that are ignored.
-        if (DriverSettings.Find(call.Argument) is not null)
+        if (DriverSettings.Find(context.Argument) is not null)
         {
-            call.Notice("SET ignored");
-            call.Complete("SET");
+            context.Notice("SET ignored");
+            context.Complete("SET");
             return;
         }
 
-        if (!call.IsAdmin)
+        if (!context.IsAdmin)
         {
-            call.Error("admin access needed");
+            context.Error("admin access needed");
             return;
         }
 
         // This may read certificate files, which blocks.
-        var change = await call.Session.Reactor.OffloadAsync(() => call.Control.Set(call.Argument, call.Value));
+        var change = await context.Session.Reactor.OffloadAsync(() =>
+            context.Control.Set(context.Argument, context.Value)
+        );
         if (change.Outcome is SettingOutcome.Unknown or SettingOutcome.BadValue)
-            call.Error("SET failed", detail: change.Text);
+            context.Error("SET failed", detail: change.Message);
         else
-            call.Complete($"SET {call.Argument}={call.Value}");
+            context.Complete($"SET {context.Argument}={context.Value}");
     }
 }

@@ -16,58 +16,64 @@ internal static class SetTargetCommand
     internal static string AllowedWeights { get; } =
         $"0 to {TargetEntry.MaxWeight}, or a percentage of the configured weight";
 
-    internal static void Run(ConsoleContext call, ParsedTargetCommand? text)
+    internal static void Run(ConsoleContext context, ParsedTargetCommand? command)
     {
-        if (text is null)
+        if (command is null)
         {
-            call.Error(
+            context.Error(
                 "SET TARGET expects owner/name, then STATE ready, drain or maint, or WEIGHT and a number or percentage"
             );
             return;
         }
 
-        if (!TargetSets.Find(call.Control, text.Owner).Any())
+        if (!TargetSets.Find(context.Control, command.Owner).Any())
         {
-            call.Error($"no such frontend or database with targets: {text.Owner}");
+            context.Error($"no such frontend or database with targets: {command.Owner}");
             return;
         }
 
-        AdminState? state = text.Value.ToLowerInvariant() switch
+        AdminState? state = command.Value.ToLowerInvariant() switch
         {
             "ready" => AdminState.Ready,
             "drain" => AdminState.Drain,
             "maint" => AdminState.Maint,
             _ => null,
         };
-        var weight = ParseWeight(text.Value);
-        if (text.Property == "STATE" && state is null)
+        var getWeight = ParseWeight(command.Value);
+        if (command.Property == "STATE" && state is null)
         {
-            call.Error($"STATE must be ready, drain or maint, not '{text.Value}'");
+            context.Error($"STATE must be ready, drain or maint, not '{command.Value}'");
         }
-        else if (text.Property == "WEIGHT" && weight is null)
+        else if (command.Property == "WEIGHT" && getWeight is null)
         {
-            call.Error($"WEIGHT must be {AllowedWeights}, not '{text.Value}'");
+            context.Error($"WEIGHT must be {AllowedWeights}, not '{command.Value}'");
         }
         else
         {
-            var isState = text.Property == "STATE";
+            var isState = command.Property == "STATE";
             if (
-                !TargetSets.TrySet(call.Control, text.Owner, text.Name, isState ? state : null, isState ? null : weight)
+                !TargetSets.TryUpdateTarget(
+                    context.Control,
+                    command.Owner,
+                    command.Name,
+                    isState ? state : null,
+                    isState ? null : getWeight
+                )
             )
             {
-                call.Error($"no such target in {text.Owner}: {text.Name}");
+                context.Error($"no such target in {command.Owner}: {command.Name}");
                 return;
             }
 
-            call.Host.Log.Note(
-                $"target {text.Owner}/{text.Name}: {text.Property.ToLowerInvariant()} set to {text.Value} on the console"
+            context.Host.Log.Note(
+                $"target {command.Owner}/{command.Name}: {command.Property.ToLowerInvariant()} set to {command.Value} on the console"
             );
-            call.Complete("SET");
+            context.Complete("SET");
         }
     }
 
     /// <summary>
-    /// The weight in a text, calculated from a target's entry; null if the text is invalid. Half of 1 is 0.5, not 0.
+    /// Parses a weight into a function of the target's entry; null if the text is invalid. Percentages are not rounded.
     /// </summary>
     internal static Func<TargetEntry, double>? ParseWeight(string text)
     {

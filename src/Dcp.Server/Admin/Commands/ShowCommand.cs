@@ -5,11 +5,11 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>SHOW name</c>: each name has a <see cref="Show"/>.</summary>
 internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
 {
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        if (DriverSettings.Find(call.Argument) is { } setting)
+        if (DriverSettings.Find(context.Argument) is { } setting)
         {
-            call.Complete(
+            context.Complete(
                 ColumnList.Parse(setting.Name),
                 [
                     [setting.Value],
@@ -18,25 +18,25 @@ internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
             return;
         }
 
-        if (call.Argument.Equals("help", StringComparison.OrdinalIgnoreCase))
+        if (context.Argument.Equals("help", StringComparison.OrdinalIgnoreCase))
         {
-            call.Notice("Console usage", Help.Text);
-            call.Complete("SHOW");
+            context.Notice("Console usage", Help.Text);
+            context.Complete("SHOW");
         }
-        else if (call.Argument.Equals("fds", StringComparison.OrdinalIgnoreCase))
+        else if (context.Argument.Equals("fds", StringComparison.OrdinalIgnoreCase))
         {
-            if (call.IsAdmin)
-                await FdsShow.RunAsync(call);
+            if (context.IsAdmin)
+                await FdsShow.RunAsync(context);
             else
-                call.Error("admin access needed");
+                context.Error("admin access needed");
         }
-        else if (ShowTable.Find(call.Argument, call.Control.UsesPgBouncerColumns) is { } show)
+        else if (ShowTable.Find(context.Argument, context.Control.UsesPgBouncerColumns) is { } show)
         {
-            call.Complete(show.Columns, await show.RowsAsync(call));
+            context.Complete(show.Columns, await show.RowsAsync(context));
         }
         else
         {
-            call.SyntaxError();
+            context.SyntaxError();
         }
     }
 }

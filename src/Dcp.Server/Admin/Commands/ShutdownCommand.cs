@@ -9,9 +9,9 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class ShutdownCommand() : Command("SHUTDOWN")
 {
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        ShutdownMode? mode = call.Argument.ToUpperInvariant() switch
+        ShutdownMode? mode = context.Argument.ToUpperInvariant() switch
         {
             "" => ShutdownMode.Immediate,
             "WAIT_FOR_SERVERS" => ShutdownMode.WaitForServers,
@@ -20,23 +20,23 @@ internal sealed class ShutdownCommand() : Command("SHUTDOWN")
         };
         if (mode is null)
         {
-            call.SyntaxError();
+            context.SyntaxError();
             return;
         }
 
-        call.Session.Host.Log.Note(
-            $"{string.Join(' ', Name, call.Argument.ToUpperInvariant()).TrimEnd()} command issued"
+        context.Session.Host.Log.Note(
+            $"{string.Join(' ', Name, context.Argument.ToUpperInvariant()).TrimEnd()} command issued"
         );
         if (mode != ShutdownMode.Immediate)
         {
-            call.Control.Shutdown(mode.Value);
-            call.Complete(Name);
+            context.Control.Shutdown(mode.Value);
+            context.Complete(Name);
             return;
         }
 
         // With a reason set, the client gets no more data, and sees only the end of its connection.
-        call.Session.Finish(CloseReason.ShutdownCommand);
-        call.Control.Shutdown(mode.Value);
-        while (await call.Session.WaitForEventAsync()) { }
+        context.Session.Finish(CloseReason.ShutdownCommand);
+        context.Control.Shutdown(mode.Value);
+        while (await context.Session.WaitForEventAsync()) { }
     }
 }

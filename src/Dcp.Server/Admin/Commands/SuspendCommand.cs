@@ -12,28 +12,28 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        var host = call.Host;
-        var session = call.Session;
+        var host = context.Host;
+        var session = context.Session;
         if (host.Pools.IsAllPaused || host.IsSuspended)
         {
-            call.Error("already suspended/paused");
+            context.Error("already suspended/paused");
             return;
         }
 
         if (host.Registry.Databases.Any(database => database.IsPaused))
         {
-            call.Error("cannot suspend with paused databases");
+            context.Error("cannot suspend with paused databases");
             return;
         }
 
-        call.Log(Name);
+        context.Log(Name);
         host.Suspend(session);
         session.CancelCallback = host.Resume;
         try
         {
-            await WaitAsync(call, host, session);
+            await WaitAsync(context, host, session);
         }
         finally
         {
@@ -41,19 +41,19 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
         }
     }
 
-    private async Task WaitAsync(ConsoleContext call, SessionHost host, ClientSession session)
+    private async Task WaitAsync(ConsoleContext context, SessionHost host, ClientSession session)
     {
         var startedAt = session.Reactor.Now;
         while (host.IsSuspended)
         {
-            if ((await host.CollectAsync(other => other.IsFlushed)).TrueForAll(isQuiet => isQuiet))
+            if ((await host.CollectAsync(other => other.IsFlushed)).TrueForAll(isFlushed => isFlushed))
             {
-                call.Complete(Name);
+                context.Complete(Name);
                 return;
             }
 
-            var limit = host.Settings.SuspendTimeout;
-            if (limit > TimeSpan.Zero && session.Reactor.Elapsed(startedAt, session.Reactor.Now) >= limit)
+            var timeout = host.Settings.SuspendTimeout;
+            if (timeout > TimeSpan.Zero && session.Reactor.Elapsed(startedAt, session.Reactor.Now) >= timeout)
                 host.Stop(StopRequest.SuspendTimeout, other => !other.IsFlushed);
             var timer = session.Reactor.Schedule(s_pollInterval, session.Signal.Set);
             var isAlive = await session.WaitForEventAsync();
@@ -62,6 +62,6 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
                 return;
         }
 
-        call.Error("resumed before all buffers were flushed", SqlState.QueryCanceled);
+        context.Error("resumed before all buffers were flushed", SqlState.QueryCanceled);
     }
 }

@@ -9,44 +9,44 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: false)
 {
-    internal override async Task RunAsync(ConsoleContext call)
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        var session = call.Session;
+        var session = context.Session;
         if (!ConsoleAccess.IsProcessOwner(session))
         {
-            call.Error("TAKEOVER is only allowed over the Unix socket, for the user that dcp runs as");
+            context.Error("TAKEOVER is only allowed over the Unix socket, for the user that dcp runs as");
             return;
         }
 
-        if (call.Control.IsShuttingDown)
+        if (context.Control.IsShuttingDown)
         {
-            call.Error("pooler is shutting down");
+            context.Error("pooler is shutting down");
             return;
         }
 
-        if (call.Host.Pools.IsAllPaused || call.Host.IsSuspended)
+        if (context.Host.Pools.IsAllPaused || context.Host.IsSuspended)
         {
-            call.Error("cannot take over while paused or suspended");
+            context.Error("cannot take over while paused or suspended");
             return;
         }
 
-        if (!call.Control.TryBeginHandover())
+        if (!context.Control.TryBeginHandover())
         {
-            call.Error("another process is already taking over");
+            context.Error("another process is already taking over");
             return;
         }
 
-        call.Log(Name);
-        var channel = -1;
+        context.Log(Name);
+        var channelDescriptor = -1;
         try
         {
             TaskCompletionSource<int> detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
             session.Connection.HandOff(detached.SetResult);
-            channel = await detached.Task;
+            channelDescriptor = await detached.Task;
         }
         finally
         {
-            call.Control.HandOver(channel);
+            context.Control.HandOver(channelDescriptor);
         }
 
         session.Finish(CloseReason.TakeoverCommand);

@@ -10,19 +10,19 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
 {
-    internal override async Task RunLocalAsync(CommandContext call)
+    internal override async Task RunLocalAsync(CommandContext context)
     {
-        if (ServerWait.Begin(call, Name) is not { } wait || call.FindPools("wait in") is not { } pools)
+        if (ServerWait.Begin(context, Name) is not { } wait || context.FindPools("wait in") is not { } pools)
             return;
-        call.Log(Name);
+        context.Log(Name);
         if (await wait.RunAsync(Poll))
-            call.Complete(Name);
+            context.Complete(Name);
 
         IEnumerable<ServerConnection> Poll()
         {
             HashSet<ServerConnection> closing = [.. pools.SelectMany(GetClosing)];
             if (wait.IsLong && closing.Count > 0)
-                call.Host.ForEach(session => DisconnectIfPinned(session, closing));
+                context.Host.ForEach(session => DisconnectIfPinned(session, closing));
             return closing;
         }
     }

@@ -10,9 +10,9 @@ internal sealed class AddressesShow()
         "listening:i = 0 if dcp cannot listen there; see SHOW PROBLEMS"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from address in call.Host.Registry.Config.Addresses.Values
-        let isOpen = call.Control.ListensOn(address.Address)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from address in context.Host.Registry.Config.Addresses.Values
+        let isOpen = context.Control.ListensOn(address.Address)
         from name in address.Names
         orderby address.Address.ToString(), name.Key
         select (string?[])[address.Address.ToString(), name.Key, name.Value, Cell.Format(isOpen)];

@@ -15,18 +15,18 @@ internal sealed class BudgetShow()
         "state = local node: shared, or why it is not sharing; others: member, off, in doubt or may hold all"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from part in call.Control.Cluster?.Budgets ?? []
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from status in context.Control.Cluster?.Budgets ?? []
         select new string?[]
         {
-            part.Budget,
-            part.Node,
-            Cell.Format(part.Total),
-            Cell.Format(part.Guaranteed),
-            Cell.Format(part.Held),
-            Cell.Format(part.Guaranteed + part.Held),
-            part.Used is { } used ? Cell.Format(used) : null,
-            part.Demand is { } demand ? Cell.Format(demand) : null,
-            part.State,
+            status.Budget,
+            status.Node,
+            Cell.Format(status.Total),
+            Cell.Format(status.Guaranteed),
+            Cell.Format(status.ExtraShare),
+            Cell.Format(status.Guaranteed + status.ExtraShare),
+            status.Used is { } used ? Cell.Format(used) : null,
+            status.Demand is { } demand ? Cell.Format(demand) : null,
+            status.State,
         };
 }

@@ -11,8 +11,8 @@ internal sealed class ClosesShow()
         "count:q = connections closed"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        call.Host.Log.Closes.All.Select(entry =>
-            new[] { entry.Side.ToLabel(), entry.Reason, Cell.Format(entry.Increment) }
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        context.Host.Log.CloseCounts.All.Select(entry =>
+            new[] { entry.Side.ToLabel(), entry.Reason, Cell.Format(entry.Count) }
         );
 }

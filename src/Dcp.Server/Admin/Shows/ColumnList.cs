@@ -4,7 +4,7 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>
 /// Columns in short form: <c>name</c> is text, <c>name:i</c> int4, <c>name:q</c> int8, <c>name:n</c> numeric. Behind
-/// <c> = </c> stands its meaning, which the manual has.
+/// <c> = </c> comes the column's description for the manual.
 /// </summary>
 internal static class ColumnList
 {
@@ -13,7 +13,7 @@ internal static class ColumnList
 
     internal static IReadOnlyList<FieldDescription> Parse(params string[] columns) => [.. columns.Select(ParseColumn)];
 
-    /// <summary>Empty where the list does not say it.</summary>
+    /// <summary>Returns the column's description; empty if it has none.</summary>
     internal static string GetDescription(string column) =>
         string.Join(DescriptionSeparator, column.Split(DescriptionSeparator)[1..]);
 

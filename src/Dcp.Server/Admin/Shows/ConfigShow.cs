@@ -12,9 +12,9 @@ internal sealed class ConfigShow()
         "changeable = whether SET and RELOAD can change it"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var settings = call.Host.Settings;
+        var settings = context.Host.Settings;
         return SettingsTable.All.Select(setting =>
             new[] { setting.Name, setting.Format(settings), setting.Default, Cell.YesNo(setting.IsChangeable) }
         );

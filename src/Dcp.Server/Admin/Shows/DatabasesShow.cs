@@ -30,17 +30,17 @@ internal sealed class DatabasesShow()
     /// <summary>PgBouncer's value for its own database.</summary>
     internal const int ConsolePoolSize = 2;
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        List<string?[]> rows = [.. call.Host.Registry.Databases.Select(database => Row(call, database))];
-        rows.Add(ConsoleRow(call.Host.Settings, call.Host.Registry.ConsoleClientLimit.Count));
+        List<string?[]> rows = [.. context.Host.Registry.Databases.Select(database => Row(context, database))];
+        rows.Add(ConsoleRow(context.Host.Settings, context.Host.Registry.ConsoleClientLimit.Count));
         return rows.OrderBy(row => row[0], StringComparer.Ordinal);
     }
 
-    private static string?[] Row(ConsoleContext call, Database database)
+    private static string?[] Row(ConsoleContext context, Database database)
     {
         var entry = database.Config;
-        var settings = call.Host.Registry.Config.GetSettings(entry);
+        var settings = context.Host.Registry.Config.GetSettings(entry);
         return
         [
             database.Name,

@@ -11,9 +11,9 @@ internal sealed class DcpConfigShow()
         "source = file and line, environment variable, `command line`, `SET` or a default"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var config = call.Host.Registry.Config;
+        var config = context.Host.Registry.Config;
         return SettingsTable.All.Select(setting =>
             new[] { setting.Name, setting.Format(config.Pooler), config.DescribeSource(setting.Name) }
         );

@@ -4,7 +4,7 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>
 /// PgBouncer's totals and averages for each database, followed by dcp's own, whatever columns the other shows have.
-/// PgBouncer's latest is among dcp's, because its place must not change.
+/// PgBouncer's newest stat is listed among dcp's own, so that the column order stays stable.
 /// </summary>
 internal sealed class DcpStatsShow()
     : Show(
@@ -16,10 +16,10 @@ internal sealed class DcpStatsShow()
         ]
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from database in call.Stats.ByDatabase()
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from database in context.Stats.ByDatabase()
         let total = database.Value
-        let average = call.Stats.History.Average(database.Key, total)
+        let average = context.Stats.History.Average(database.Key, total)
         select (string?[])
             [
                 database.Key,

@@ -6,8 +6,8 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class DnsHostsShow()
     : Show("DNS_HOSTS", "hostname = host name", "ttl:q = seconds until the next lookup", "addrs = resolved addresses")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from host in call.Host.Pools.Resolver.CachedNames
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from host in context.Host.Pools.Resolver.CachedNames
         orderby host.Name
         select new string?[]
         {
@@ -15,7 +15,7 @@ internal sealed class DnsHostsShow()
             Cell.Format((long)host.Remaining.TotalSeconds),
             string.Join(
                 ',',
-                host.Addresses.Select(address => FormatAddress(address, call.Control.UsesPgBouncerColumns))
+                host.Addresses.Select(address => FormatAddress(address, context.Control.UsesPgBouncerColumns))
             ),
         };
 

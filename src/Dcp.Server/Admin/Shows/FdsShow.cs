@@ -40,17 +40,17 @@ internal static class FdsShow
         new FieldDescription("scram_server_key", ByteaOid),
     ];
 
-    internal static async Task RunAsync(ConsoleContext call)
+    internal static async Task RunAsync(ConsoleContext context)
     {
         List<string?[]> rows =
         [
-            .. call.Control.Listeners.Select(listener => ListenerRow(listener, call.Host.Settings.ListenPort)),
+            .. context.Control.Listeners.Select(listener => ListenerRow(listener, context.Host.Settings.ListenPort)),
         ];
-        foreach (var found in await call.Host.CollectAsync(SessionRows))
-            rows.AddRange(found);
-        foreach (var reactor in call.Host.Reactors)
+        foreach (var sessionRows in await context.Host.CollectAsync(SessionRows))
+            rows.AddRange(sessionRows);
+        foreach (var reactor in context.Host.Reactors)
         {
-            foreach (var pool in call.Host.Pools.All)
+            foreach (var pool in context.Host.Pools.All)
             {
                 var servers = pool.Snapshot().Servers;
                 rows.AddRange(
@@ -64,18 +64,18 @@ internal static class FdsShow
             }
         }
 
-        if (call.Host.IsSuspended && ConsoleAccess.IsProcessOwner(call.Session))
-            await SendAsync(call, rows);
+        if (context.Host.IsSuspended && ConsoleAccess.IsProcessOwner(context.Session))
+            await SendAsync(context, rows);
         else
-            call.Complete(s_columns, rows);
+            context.Complete(s_columns, rows);
     }
 
     /// <summary>
     /// Sends the rows with their sockets through a blocking channel. The console continues on it afterwards.
     /// </summary>
-    private static async Task SendAsync(ConsoleContext call, List<string?[]> rows)
+    private static async Task SendAsync(ConsoleContext context, List<string?[]> rows)
     {
-        var session = call.Session;
+        var session = context.Session;
         var reactor = session.Reactor;
         TaskCompletionSource<int> detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
         session.Connection.HandOff(detached.SetResult);
@@ -98,7 +98,7 @@ internal static class FdsShow
             return rows.Count;
         });
         reactor.Adopt(channel.Release(), [], session.ReplaceConnection);
-        call.Complete("SHOW");
+        context.Complete("SHOW");
     }
 
     private static string?[] ListenerRow((EndPoint EndPoint, int Descriptor) listener, int unixPort)
@@ -110,13 +110,13 @@ internal static class FdsShow
     /// <summary>The rows of a client and its server, if it has one. On their reactor.</summary>
     private static List<string?[]> SessionRows(ClientSession session)
     {
-        if (session.IsConsole || session.Pool is not { } pool || !session.Connection.CanHandOff)
+        if (session.IsConsole || session.Pool is not { } pool || !session.Connection.IsPlainSocket)
             return [];
         var server = session.Lease.Server;
-        if (server?.Connection is { CanHandOff: false })
+        if (server?.Connection is { IsPlainSocket: false })
             return [];
         var (address, port) = Address(session.Connection.RemoteEndPoint, session.Host.Settings.ListenPort);
-        var link = server?.Connection?.Descriptor ?? 0;
+        var serverDescriptor = server?.Connection?.Descriptor ?? 0;
         List<string?[]> rows =
         [
             Row(
@@ -127,9 +127,9 @@ internal static class FdsShow
                 address,
                 port,
                 (long)session.CancelKey.Value,
-                link,
+                serverDescriptor,
                 session.Parameters,
-                session.Identity.Keys
+                session.Identity.ScramKeys
             ),
         ];
         if (server is not null)
@@ -137,9 +137,9 @@ internal static class FdsShow
         return rows;
     }
 
-    private static IEnumerable<string?[]> ServerRows(ServerConnection server, int link)
+    private static IEnumerable<string?[]> ServerRows(ServerConnection server, int clientDescriptor)
     {
-        if (server.State == ServerState.Closed || server.Connection is not { CanHandOff: true } connection)
+        if (server.State == ServerState.Closed || server.Connection is not { IsPlainSocket: true } connection)
             yield break;
         var (address, port) = Address(server.EndPoint, server.Target?.Port ?? 0);
         var secret =
@@ -154,7 +154,7 @@ internal static class FdsShow
             address,
             port,
             ((long)server.ProcessId << 32) | secret,
-            link,
+            clientDescriptor,
             server.Parameters,
             server.Pool.Credentials.Keys
         );
@@ -167,8 +167,8 @@ internal static class FdsShow
         Pool pool,
         string? address,
         string port,
-        long cancel,
-        int link,
+        long cancelKey,
+        int linkedDescriptor,
         ParameterValues parameters,
         ScramKeys? keys
     ) =>
@@ -179,8 +179,8 @@ internal static class FdsShow
             pool.Database.Name,
             address,
             port,
-            Cell.Format(cancel),
-            Cell.Format(link),
+            Cell.Format(cancelKey),
+            Cell.Format(linkedDescriptor),
             parameters["client_encoding"],
             parameters["standard_conforming_strings"],
             parameters["DateStyle"],

@@ -14,12 +14,12 @@ internal sealed class FingerprintShow()
         "digest = of the loaded content; for users, none if no user can log in"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        if (!call.IsAdmin || call.Control.Cluster is null)
+        if (!context.IsAdmin || context.Control.Cluster is null)
             yield break;
-        var config = call.Host.Registry.Config;
-        foreach (var (path, digest) in call.Control.LoadedFiles.Digests)
+        var config = context.Host.Registry.Config;
+        foreach (var (path, digest) in context.Control.LoadedFiles.Digests)
             yield return [ConfigFingerprint.FileKind, path, digest];
         foreach (var (name, digest) in ConfigFingerprint.GetSettings(config))
             yield return [ConfigFingerprint.SettingKind, name, digest];

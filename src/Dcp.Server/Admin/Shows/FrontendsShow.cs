@@ -27,8 +27,8 @@ internal sealed class FrontendsShow()
         "targets:i = total servers"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        call.Control.Frontends.All.Select(frontend => Row(frontend.Snapshot()));
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        context.Control.Frontends.All.Select(frontend => Row(frontend.Snapshot()));
 
     private static string?[] Row(FrontendSnapshot frontend) =>
         [
@@ -36,17 +36,17 @@ internal sealed class FrontendsShow()
             string.Join(", ", frontend.Config.Binds),
             ValueKinds.Balance.Format(frontend.Config.Balance),
             Cell.Format(frontend.Sessions),
-            Cell.Format(frontend.Peak),
+            Cell.Format(frontend.PeakSessions),
             Cell.Format(frontend.Config.MaxConn),
             Cell.Format(frontend.Waiting),
             Cell.Format(frontend.WaitingPeak),
-            Cell.Format(frontend.Total),
+            Cell.Format(frontend.TotalConnections),
             Cell.Format(frontend.BytesReceived),
             Cell.Format(frontend.BytesSent),
             Cell.Format(frontend.Denied),
             Cell.Format(frontend.Failed),
             Cell.Format(frontend.Retries),
-            Cell.Format(frontend.Members.Count(member => member.IsUp)),
-            Cell.Format(frontend.Members.Count),
+            Cell.Format(frontend.Targets.Count(member => member.IsUp)),
+            Cell.Format(frontend.Targets.Count),
         ];
 }

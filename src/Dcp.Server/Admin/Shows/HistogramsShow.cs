@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>
 /// The counts behind SHOW LATENCIES: the number of values up to a bound, and above the previous one. Empty buckets are
-/// left out. The counts begin at the start of dcp, so the difference of two answers is the number of values between
+/// left out. The counts begin at the start of dcp, so the difference of two results is the number of values between
 /// them.
 /// </summary>
 internal sealed class HistogramsShow()
@@ -19,18 +19,25 @@ internal sealed class HistogramsShow()
         "count:q = samples in this bucket (not cumulative)"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from pool in call.Host.Pools.All
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         from kind in Latencies.Kinds
         let counts = pool.GetLatencies(kind).Counts
         from bucket in Enumerable.Range(0, counts.Count)
         where counts[bucket] > 0
-        select new[] { pool.Database.Name, pool.User.Name, kind.ToLabel(), Bound(bucket), Cell.Format(counts[bucket]) };
+        select new[]
+        {
+            pool.Database.Name,
+            pool.User.Name,
+            kind.ToLabel(),
+            FormatUpperBound(bucket),
+            Cell.Format(counts[bucket]),
+        };
 
     /// <summary>Null for values above all bounds.</summary>
-    private static string? Bound(int bucket) =>
+    private static string? FormatUpperBound(int bucket) =>
         bucket >= LatencyBuckets.BoundCount
             ? null
-            : (LatencyBuckets.Seconds(bucket) * 1e6).ToString("0.###", CultureInfo.InvariantCulture);
+            : (LatencyBuckets.BoundSeconds(bucket) * 1e6).ToString("0.###", CultureInfo.InvariantCulture);
 }

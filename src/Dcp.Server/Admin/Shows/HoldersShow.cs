@@ -2,7 +2,7 @@ using Dcp.Server.Diagnostics;
 
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>The clients that have a server, the one that has been in its state longest first.</summary>
+/// <summary>The clients that hold a server, sorted by time in their current state, longest first.</summary>
 internal sealed class HoldersShow()
     : Show(
         "HOLDERS",
@@ -20,29 +20,31 @@ internal sealed class HoldersShow()
         "statement = current or last statement, normalized, if dcp has queried it"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        await call.Control.Diagnostics.WatchAsync();
-        return (await ServerHolder.ReadAllAsync(call.Host))
+        await context.Control.Diagnostics.WatchAsync();
+        return (await ServerHolder.ReadAllAsync(context.Host))
             .OrderBy(holder => holder.Since)
-            .Select(holder => Row(holder, call.Control.Diagnostics.GetActivity(holder.Pool)));
+            .Select(holder => Row(holder, context.Control.Diagnostics.GetActivity(holder.Pool)));
     }
 
-    private static string?[] Row(ServerHolder holder, ActivitySnapshot? view)
+    private static string?[] Row(ServerHolder holder, ActivitySnapshot? activity)
     {
-        var backend = view?.FindBackend(holder);
+        var backend = activity?.FindBackend(holder);
         return
         [
             holder.Pool.Database.Name,
             holder.Pool.User.Name,
-            Cell.Format(holder.Id),
+            Cell.Format(holder.ClientId),
             holder.Application,
             holder.Address,
             holder.State,
             Cell.Format((long)holder.Duration.TotalMilliseconds),
             holder.PinReason,
             Cell.Format(holder.ProcessId),
-            backend is not null && view!.FindRootBlocker(backend) is { } blocker ? Cell.Format(blocker) : null,
+            backend is not null && activity!.FindRootBlocker(backend) is { } blockerPid
+                ? Cell.Format(blockerPid)
+                : null,
             backend?.Statement,
         ];
     }

@@ -1,6 +1,6 @@
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>Database servers whose connections are limited, and what each database has of them.</summary>
+/// <summary>Database servers whose connections are limited, and each database's share of those connections.</summary>
 internal sealed class HostsShow()
     : Show(
         "HOSTS",
@@ -12,17 +12,17 @@ internal sealed class HostsShow()
         "guaranteed:i = connections guaranteed to this database"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from host in call.Host.Registry.HostLimits.All
-        from part in host.UsageByDatabase.DefaultIfEmpty((Database: "", Connections: 0, Guaranteed: 0))
-        orderby host.Name, part.Connections descending, part.Database
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from host in context.Host.Registry.HostLimits.All
+        from usage in host.UsageByDatabase.DefaultIfEmpty((Database: "", Connections: 0, Guaranteed: 0))
+        orderby host.Name, usage.Connections descending, usage.Database
         select new string?[]
         {
             host.Name,
-            Cell.Format(host.Total.Max),
-            Cell.Format(host.Total.Count),
-            part.Database.Length > 0 ? part.Database : null,
-            Cell.Format(part.Connections),
-            Cell.Format(part.Guaranteed),
+            Cell.Format(host.TotalLimit.Max),
+            Cell.Format(host.TotalLimit.Count),
+            usage.Database.Length > 0 ? usage.Database : null,
+            Cell.Format(usage.Connections),
+            Cell.Format(usage.Guaranteed),
         };
 }

@@ -21,8 +21,8 @@ internal sealed class LatenciesShow()
         "max_us:q = maximum"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from pool in call.Host.Pools.All
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         from kind in Latencies.Kinds
         select Row(pool, kind, pool.GetLatencies(kind));

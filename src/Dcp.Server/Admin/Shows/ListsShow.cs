@@ -8,9 +8,9 @@ namespace Dcp.Server.Admin.Shows;
 /// </summary>
 internal sealed class ListsShow() : Show("LISTS", "list = item type", "items:i = number of items")
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        var host = call.Host;
+        var host = context.Host;
         var states = await host.CollectAsync(session => session.State);
         var inLogin = states.Count(state => state == ClientState.Login);
         (string Name, int Items)[] lists =

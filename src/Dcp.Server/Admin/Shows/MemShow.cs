@@ -14,15 +14,15 @@ internal sealed class MemShow()
         "memtotal:i = total bytes"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        var host = call.Host;
+        var host = context.Host;
         long blocks = 0;
         foreach (var reactor in host.Reactors)
-            blocks += await ReactorCall.RunAsync(reactor, () => reactor.Blocks.RentedCount);
-        var heap = GC.GetTotalMemory(forceFullCollection: false);
-        var committed = GC.GetGCMemoryInfo().TotalCommittedBytes;
-        var process = Environment.WorkingSet;
+            blocks += await ReactorCall.RunAsync(reactor, () => reactor.BlockPool.RentedCount);
+        var heapBytes = GC.GetTotalMemory(forceFullCollection: false);
+        var committedBytes = GC.GetGCMemoryInfo().TotalCommittedBytes;
+        var workingSet = Environment.WorkingSet;
         return
         [
             ["client_cache", null, Cell.Format(host.ClientCount), "0", null],
@@ -31,11 +31,11 @@ internal sealed class MemShow()
             [
                 "managed_heap",
                 "1",
-                Cell.Int4(heap),
-                Cell.Int4(Math.Max(0, committed - heap)),
-                Cell.Int4(Math.Max(heap, committed)),
+                Cell.Int4(heapBytes),
+                Cell.Int4(Math.Max(0, committedBytes - heapBytes)),
+                Cell.Int4(Math.Max(heapBytes, committedBytes)),
             ],
-            ["process", "1", Cell.Int4(process), null, Cell.Int4(process)],
+            ["process", "1", Cell.Int4(workingSet), null, Cell.Int4(workingSet)],
         ];
     }
 }

@@ -12,14 +12,14 @@ internal sealed class NodesShow()
         "detail = problem description, if any"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from node in call.Control.Cluster?.Nodes ?? []
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from node in context.Control.Cluster?.Nodes ?? []
         select new string?[]
         {
             node.Name,
             Cell.Format(node.Id),
             node.State,
-            node.Process == 0 ? null : Cell.Format(node.Process),
+            node.ProcessId == 0 ? null : Cell.Format(node.ProcessId),
             node.Version,
             node.Detail,
         };

@@ -11,9 +11,9 @@ internal sealed class PeerPoolsShow()
         "sv_login:i = always 0"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from peer in call.Host.Registry.Config.Peers.Values
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from peer in context.Host.Registry.Config.Peers.Values
         orderby peer.Id
-        let underWay = Cell.Format(call.Host.PeerCancels.GetInFlightCount(peer.Id))
-        select new string?[] { Cell.Format(peer.Id), underWay, "0", underWay, "0" };
+        let inFlight = Cell.Format(context.Host.PeerCancels.GetInFlightCount(peer.Id))
+        select new string?[] { Cell.Format(peer.Id), inFlight, "0", inFlight, "0" };
 }

@@ -10,10 +10,10 @@ internal sealed class PeersShow()
         "pool_size:i = maximum concurrent cancel requests"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var config = call.Host.Registry.Config;
-        var numbered =
+        var config = context.Host.Registry.Config;
+        var configuredRows =
             from peer in config.Peers.Values
             orderby peer.Id
             select new string?[]
@@ -23,9 +23,9 @@ internal sealed class PeersShow()
                 Cell.Format(peer.Port),
                 Cell.Format(peer.PoolSize ?? Math.Max(0, config.Pooler.DefaultPoolSize)),
             };
-        var found =
-            from peer in call.Host.PeerGroup?.OtherPeers ?? []
+        var discoveredRows =
+            from peer in context.Host.PeerGroup?.OtherPeers ?? []
             select new string?[] { "0", $"{peer.Address}", Cell.Format(peer.Port), "0" };
-        return numbered.Concat(found);
+        return configuredRows.Concat(discoveredRows);
     }
 }

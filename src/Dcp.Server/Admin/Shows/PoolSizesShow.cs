@@ -22,8 +22,8 @@ internal sealed class PoolSizesShow()
         "changes:q = changes of the best size"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from pool in call.Host.Pools.All
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from pool in context.Host.Pools.All
         where pool.AutoSizer is not null
         orderby pool.Database.Name, pool.User.Name
         select Row(pool, pool.AutoSizer!);

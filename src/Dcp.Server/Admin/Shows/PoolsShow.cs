@@ -28,22 +28,22 @@ internal sealed class PoolsShow(string name)
         "pool_size:i = current limit on server connections"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        var consoles = await call.Host.CollectAsync(session => session.IsConsole);
-        List<string?[]> rows = [.. call.Host.Pools.All.Select(pool => Row(call, pool.Snapshot()))];
-        rows.Add(Row(DcpConfig.ConsoleDatabase, DcpConfig.ConsoleDatabase, consoles.Count(isConsole => isConsole)));
+        var consoleFlags = await context.Host.CollectAsync(session => session.IsConsole);
+        List<string?[]> rows = [.. context.Host.Pools.All.Select(pool => Row(context, pool.Snapshot()))];
+        rows.Add(Row(DcpConfig.ConsoleDatabase, DcpConfig.ConsoleDatabase, consoleFlags.Count(isConsole => isConsole)));
         return rows.OrderBy(row => row[0], StringComparer.Ordinal).ThenBy(row => row[1], StringComparer.Ordinal);
     }
 
-    private static string?[] Row(ConsoleContext call, PoolSnapshot snapshot)
+    private static string?[] Row(ConsoleContext context, PoolSnapshot snapshot)
     {
         var pool = snapshot.Pool;
         var config = pool.Database.Config;
-        var clock = call.Session.Reactor.Clock;
+        var clock = context.Session.Reactor.Clock;
         var wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
         // Each cancel request has its own connection to the database.
-        var cancels = snapshot.Servers.Sum(server => server.PendingCancels);
+        var cancels = snapshot.Servers.Sum(server => server.PendingCancelCount);
         return
         [
             pool.Database.Name,

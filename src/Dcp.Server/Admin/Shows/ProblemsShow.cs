@@ -16,14 +16,14 @@ internal sealed class ProblemsShow()
         "text = description and suggested fix"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        await call.Control.Diagnostics.WatchAsync();
-        return Rows(call);
+        await context.Control.Diagnostics.WatchAsync();
+        return Rows(context);
     }
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        call.Host.Log.Problems.All.Select(problem =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        context.Host.Log.Problems.All.Select(problem =>
             new[]
             {
                 problem.Kind.ToLabel(),

@@ -3,7 +3,7 @@ using Dcp.Server.Pools;
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>
-/// Number of requests of each pool's clients, with <c>reads</c>, by place: a standby, or the primary with the reason.
+/// Request counts of each pool that uses <c>reads</c>, by route: a standby, or the primary with the reason.
 /// </summary>
 internal sealed class ReadsShow()
     : Show(
@@ -23,9 +23,9 @@ internal sealed class ReadsShow()
 {
     private static readonly RouteReason[] s_reasons = Enum.GetValues<RouteReason>();
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from database in call.Host.Registry.Databases
-        from reads in database.ReadStandbys?.Pools ?? []
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from database in context.Host.Registry.Databases
+        from reads in database.ReadStandbys?.Routings ?? []
         orderby database.Name, reads.Pool.User.Name
         select (string?[])
             [database.Name, reads.Pool.User.Name, .. s_reasons.Select(reason => Cell.Format(reads.GetCount(reason)))];

@@ -25,8 +25,8 @@ internal sealed class RetriesShow()
         "sessions_kept:q = sessions that could not be moved"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from pool in call.Host.Pools.All
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         select Row(pool);
 
@@ -38,7 +38,7 @@ internal sealed class RetriesShow()
             pool.Database.Name,
             pool.User.Name,
             Cell.Format(pool.Settings.RetrySerialization),
-            Cell.Format(sum.Retries),
+            Cell.Format(sum.StatementRetries),
             Cell.Format(sum.RetriesSucceeded),
             Cell.Format(sum.RetriesExhausted),
             Cell.Format(sum.RequestRetries),

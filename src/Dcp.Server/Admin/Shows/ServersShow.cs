@@ -3,7 +3,7 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>All servers, including those that are logging in.</summary>
 internal sealed class ServersShow() : Show("SERVERS", SocketColumns.Standard)
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call) =>
-        from row in await SocketRows.ReadServersAsync(call.Host)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context) =>
+        from row in await SocketRows.ReadServersAsync(context.Host)
         select row.Cells(withBuffers: false);
 }

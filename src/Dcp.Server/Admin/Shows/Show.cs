@@ -13,14 +13,14 @@ internal abstract class Show(string name, IReadOnlyList<FieldDescription> column
 
     internal IReadOnlyList<FieldDescription> Columns => columns;
 
-    /// <summary>Of each column, for the manual.</summary>
+    /// <summary>The description of each column, for the manual.</summary>
     internal IReadOnlyList<string> Descriptions { get; } = [];
 
     /// <summary>
     /// The rows in their order. A cell is a text in the format of its column's type, or null. On the session's reactor.
     /// </summary>
-    internal virtual ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call) => new(Rows(call));
+    internal virtual ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context) => new(Rows(context));
 
-    /// <summary>The same for a show that waits for nothing.</summary>
-    private protected virtual IEnumerable<string?[]> Rows(ConsoleContext call) => [];
+    /// <summary>Returns the rows of a show that needs no async work.</summary>
+    private protected virtual IEnumerable<string?[]> Rows(ConsoleContext context) => [];
 }

@@ -14,26 +14,26 @@ internal sealed record SocketRow
     private string _replication = ReplicationMode.None.DisplayName;
     private string _user = "";
     private string _database = "";
-    private string? _remote;
+    private string? _remoteAddress;
     private string _remotePort = "0";
-    private string? _local;
+    private string? _localAddress;
     private string _localPort = "0";
     private string _connectedAt = "";
     private string _requestedAt = "";
     private TimeSpan _wait;
-    private long _link;
+    private long _linkedId;
     private int _processId;
     private string _tls = "";
-    private string _name = "";
-    private int _statements;
-    private int _received;
-    private long _unsent;
+    private string _applicationName = "";
+    private int _statementCount;
+    private int _unreadBytes;
+    private long _unsentBytes;
 
     internal bool IsServer { get; private init; }
 
     internal long Id { get; private init; }
 
-    /// <summary>The state in CLIENTS and SERVERS, and the one in SOCKETS.</summary>
+    /// <summary>The state in SHOW CLIENTS and SHOW SERVERS. SHOW SOCKETS uses <see cref="SocketState"/>.</summary>
     internal string State { get; private init; } = "";
 
     internal string SocketState { get; private init; } = "";
@@ -46,7 +46,7 @@ internal sealed record SocketRow
     internal bool CloseNeeded { get; private init; }
 
     /// <summary>The connection has data in its buffers.</summary>
-    internal bool IsBuffering => _received > 0 || _unsent > 0;
+    internal bool IsBuffering => _unreadBytes > 0 || _unsentBytes > 0;
 
     /// <summary>The order of rows: by pool name, and within a pool clients before servers.</summary>
     internal (string Database, string User, bool IsServer, long Id) SortKey => (_database, _user, IsServer, Id);
@@ -77,16 +77,17 @@ internal sealed record SocketRow
                 session.State == ClientState.Waiting
                     ? session.Reactor.Elapsed(session.Waiter.WaitingSince, session.Reactor.Now)
                     : TimeSpan.Zero,
-            _link = session.Lease.Server?.Id ?? 0,
+            _linkedId = session.Lease.Server?.Id ?? 0,
             _processId = connection.PeerProcessId ?? 0,
-            _tls = session.Identity.Tls,
-            _name = session.Parameters["application_name"] ?? GetStartupParameter(session, "application_name"),
-            _statements = session.Statements?.ClientStatements.Count ?? 0,
+            _tls = session.Identity.TlsDescription,
+            _applicationName = session.Parameters["application_name"]
+                ?? GetStartupParameter(session, "application_name"),
+            _statementCount = session.Statements?.ClientStatements.Count ?? 0,
             PinReason = session.StateTracker is { WaitsForLock: true, IsPinned: false }
                 ? "waits for an advisory lock"
                 : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
         };
-        row.Read(
+        row.ReadConnection(
             connection,
             session.Reactor,
             session.ConnectedAt,
@@ -116,16 +117,22 @@ internal sealed record SocketRow
             State = state == "active" && server.LinkedClientId == 0 ? "idle" : state,
             SocketState = server.State == ServerState.New ? "sv_login" : $"sv_{state}",
             CloseNeeded = server.CloseReason is not null,
-            _replication = ReplicationMode.FromStartup(server.DedicatedStartup).DisplayName,
+            _replication = ReplicationMode.FromStartup(server.DedicatedStartupParameters).DisplayName,
             _user = server.Pool.User.Name,
             _database = server.Pool.Database.Name,
-            _link = server.LinkedClientId,
+            _linkedId = server.LinkedClientId,
             _processId = server.Connection?.PeerProcessId ?? server.ProcessId,
-            _tls = server.Tls,
-            _name = server.Parameters["application_name"] ?? "",
-            _statements = server.Statements.Count,
+            _tls = server.TlsDescription,
+            _applicationName = server.Parameters["application_name"] ?? "",
+            _statementCount = server.Statements.Count,
         };
-        row.Read(server.Connection, server.Reactor, server.ConnectedAt, server.RequestedAt, server.Target?.Port ?? 0);
+        row.ReadConnection(
+            server.Connection,
+            server.Reactor,
+            server.ConnectedAt,
+            server.RequestedAt,
+            server.Target?.Port ?? 0
+        );
         return row;
     }
 
@@ -141,9 +148,9 @@ internal sealed record SocketRow
             _database,
             _replication,
             withBuffers ? SocketState : State,
-            _remote,
+            _remoteAddress,
             _remotePort,
-            _local,
+            _localAddress,
             _localPort,
             _connectedAt,
             _requestedAt,
@@ -151,17 +158,17 @@ internal sealed record SocketRow
             Cell.MicrosecondsPart(_wait),
             Cell.Format(CloseNeeded),
             FormatPointer(Id),
-            FormatPointer(_link),
+            FormatPointer(_linkedId),
             Cell.Format(_processId),
             _tls,
-            _name,
-            Cell.Format(_statements),
+            _applicationName,
+            Cell.Format(_statementCount),
             Cell.Int4(Id),
         ];
         if (!withBuffers)
             return standard;
-        var received = Cell.Format(_received);
-        return [.. standard, received, "0", "0", "0", "0", received, Cell.Int4(_unsent)];
+        var received = Cell.Format(_unreadBytes);
+        return [.. standard, received, "0", "0", "0", "0", received, Cell.Int4(_unsentBytes)];
     }
 
     /// <summary>PgBouncer shows memory addresses here. dcp shows the id that is also in the log.</summary>
@@ -178,14 +185,20 @@ internal sealed record SocketRow
         return "";
     }
 
-    private void Read(Connection? connection, Reactor reactor, long connectedAt, long requestedAt, int unixPort)
+    private void ReadConnection(
+        Connection? connection,
+        Reactor reactor,
+        long connectedAt,
+        long requestedAt,
+        int unixPort
+    )
     {
-        (_remote, _remotePort) = Address(connection?.RemoteEndPoint, unixPort);
-        (_local, _localPort) = Address(connection?.LocalEndPoint, unixPort);
+        (_remoteAddress, _remotePort) = Address(connection?.RemoteEndPoint, unixPort);
+        (_localAddress, _localPort) = Address(connection?.LocalEndPoint, unixPort);
         _connectedAt = FormatTimestamp(reactor, connectedAt);
         _requestedAt = requestedAt == 0 ? _connectedAt : FormatTimestamp(reactor, requestedAt);
-        _received = connection?.Input.Length ?? 0;
-        _unsent = connection?.UnsentBytes ?? 0;
+        _unreadBytes = connection?.Input.Length ?? 0;
+        _unsentBytes = connection?.UnsentBytes ?? 0;
     }
 
     private static (string? Address, string Port) Address(EndPoint? endPoint, int unixPort) =>

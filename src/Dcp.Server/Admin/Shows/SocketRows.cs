@@ -12,17 +12,17 @@ internal static class SocketRows
     /// <summary>Reads all servers. One that moves between reactors at each attempt may be missing.</summary>
     internal static async Task<IEnumerable<SocketRow>> ReadServersAsync(SessionHost host)
     {
-        var unread = host
+        var unreadServers = host
             .Pools.All.Select(pool => pool.Snapshot())
             .SelectMany(pool => pool.Servers.Concat(pool.Listening))
             .ToList();
         List<SocketRow> rows = [];
-        for (var pass = 0; pass < 2 && unread.Count > 0; pass++)
+        for (var pass = 0; pass < 2 && unreadServers.Count > 0; pass++)
         {
             foreach (var reactor in host.Reactors)
             {
-                var servers = unread;
-                (var read, unread) = await ReactorCall.RunAsync(reactor, () => Read(servers));
+                var servers = unreadServers;
+                (var read, unreadServers) = await ReactorCall.RunAsync(reactor, () => Read(servers));
                 rows.AddRange(read);
             }
         }
@@ -33,15 +33,15 @@ internal static class SocketRows
     private static (List<SocketRow> Read, List<ServerConnection> Others) Read(List<ServerConnection> servers)
     {
         List<SocketRow> read = [];
-        List<ServerConnection> others = [];
+        List<ServerConnection> onOtherReactors = [];
         foreach (var server in servers)
         {
             if (!(server.Connection?.IsOnCurrentReactor ?? server.Reactor.IsCurrent))
-                others.Add(server);
+                onOtherReactors.Add(server);
             else if (server.State != ServerState.Closed)
                 read.Add(SocketRow.From(server));
         }
 
-        return (read, others);
+        return (read, onOtherReactors);
     }
 }

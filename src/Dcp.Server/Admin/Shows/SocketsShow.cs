@@ -3,10 +3,10 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>Clients and servers with the data in their buffers: all, or only those with data.</summary>
 internal sealed class SocketsShow(string name, bool onlyActive) : Show(name, SocketColumns.WithBuffers)
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        var clients = await SocketRows.ReadClientsAsync(call.Host);
-        var servers = await SocketRows.ReadServersAsync(call.Host);
+        var clients = await SocketRows.ReadClientsAsync(context.Host);
+        var servers = await SocketRows.ReadServersAsync(context.Host);
         return from row in clients.Concat(servers)
             where row.IsBuffering || !onlyActive
             // Clients in login belong to no pool, and come last.

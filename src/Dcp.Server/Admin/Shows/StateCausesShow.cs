@@ -12,8 +12,8 @@ internal sealed class StateCausesShow()
         "reason = why it may change the session, such as `calls add_job, which runs LISTEN`"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from line in StateCauseRow.ReadAll(call.Host.Registry)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from row in StateCauseRow.ReadAll(context.Host.Registry)
         select (string?[])
-            [line.Database, line.User, Cell.Format(line.Probes), Cell.Format(line.Resets), line.Statement, line.Reason];
+            [row.Database, row.User, Cell.Format(row.Probes), Cell.Format(row.Resets), row.Statement, row.Reason];
 }

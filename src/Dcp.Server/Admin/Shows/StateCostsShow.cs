@@ -2,7 +2,7 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>The work that each pool does so that sessions follow their clients.</summary>
+/// <summary>The work that each pool does to track and restore session state.</summary>
 internal sealed class StateCostsShow()
     : Show(
         "STATE_COSTS",
@@ -15,8 +15,8 @@ internal sealed class StateCostsShow()
         "own_answers:q = requests that dcp answered itself: resets, and SET with a known value"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from pool in call.Host.Pools.All
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         let sum = Counters.Sum(pool.CountersByReactor)
         select (string?[])

@@ -4,16 +4,16 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class StateShow()
     : Show("STATE", "key = active, paused, suspended, transport", "value = yes or no; io_uring or sockets")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var paused = call.Host.Pools.IsAllPaused;
-        var suspended = call.Host.IsSuspended;
+        var paused = context.Host.Pools.IsAllPaused;
+        var suspended = context.Host.IsSuspended;
         return
         [
             ["active", Cell.YesNo(!paused && !suspended)],
             ["paused", Cell.YesNo(paused)],
             ["suspended", Cell.YesNo(suspended)],
-            ["transport", call.Control.TransportName],
+            ["transport", context.Control.TransportName],
         ];
     }
 }

@@ -20,30 +20,30 @@ internal sealed class StatementsShow()
         "statement = normalized text; `; ...` marks further statements in the same request"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
     {
-        if (!call.Host.Settings.TrackStatements)
-            call.Notice(
+        if (!context.Host.Settings.TrackStatements)
+            context.Notice(
                 "track_statements is off, so no statements are tracked",
                 "SET track_statements = 1 enables tracking until the next reload."
             );
-        return (await StatementList.ReadAsync(call.Host)).Where(line => line.Stats != default).Select(Row);
+        return (await StatementList.ReadAsync(context.Host)).Where(statement => statement.Stats != default).Select(Row);
     }
 
-    private static string?[] Row(StatementRow line) =>
+    private static string?[] Row(StatementRow statement) =>
         [
-            line.Database,
-            line.User,
-            Cell.Format(line.Stats.Calls),
-            Milliseconds(line.Total),
-            Milliseconds(line.Mean),
-            Milliseconds(line.Max),
-            Milliseconds(line.WaitTime),
-            Milliseconds(line.DatabaseTime),
-            Milliseconds(line.SendTime),
-            Cell.Format(line.Stats.Rows),
-            Cell.Format(line.Stats.Errors),
-            line.Text,
+            statement.Database,
+            statement.User,
+            Cell.Format(statement.Stats.Calls),
+            Milliseconds(statement.TotalTime),
+            Milliseconds(statement.MeanTime),
+            Milliseconds(statement.MaxTime),
+            Milliseconds(statement.WaitTime),
+            Milliseconds(statement.DatabaseTime),
+            Milliseconds(statement.SendTime),
+            Cell.Format(statement.Stats.Rows),
+            Cell.Format(statement.Stats.Errors),
+            statement.Text,
         ];
 
     private static string Milliseconds(TimeSpan time) =>

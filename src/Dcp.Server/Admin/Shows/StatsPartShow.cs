@@ -5,13 +5,16 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>The totals of each database, or the averages.</summary>
 internal sealed class StatsPartShow(string name, bool isAverage) : Show(name, [.. ColumnNames(isAverage)])
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from database in call.Stats.ByDatabase()
-        let stats = isAverage ? call.Stats.History.Average(database.Key, database.Value) : database.Value
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from database in context.Stats.ByDatabase()
+        let stats = isAverage ? context.Stats.History.Average(database.Key, database.Value) : database.Value
         select (string?[])
-            [database.Key, .. StatsValues.SelectStandard(stats, call.Control.UsesPgBouncerColumns).Select(Cell.Format)];
+            [
+                database.Key,
+                .. StatsValues.SelectStandard(stats, context.Control.UsesPgBouncerColumns).Select(Cell.Format),
+            ];
 
-    /// <summary>In PgBouncer, the averages from the parses on have a prefix here, and the others have none.</summary>
+    /// <summary>As in PgBouncer, only the averages of parses, binds and logins have the prefix avg_.</summary>
     private static IEnumerable<string> ColumnNames(bool isAverage) =>
         StatsValues
             .Names.Select(name =>

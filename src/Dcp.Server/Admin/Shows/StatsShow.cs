@@ -12,13 +12,13 @@ internal sealed class StatsShow() : Show("STATS", [.. ColumnNames(StatsValues.Na
             .. stats.Select(name => name == "received" ? "avg_recv:n" : $"avg_{name}:n"),
         ];
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
-        from database in call.Stats.ByDatabase()
-        let average = call.Stats.History.Average(database.Key, database.Value)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+        from database in context.Stats.ByDatabase()
+        let average = context.Stats.History.Average(database.Key, database.Value)
         select (string?[])
             [
                 database.Key,
-                .. StatsValues.SelectStandard(database.Value, call.Control.UsesPgBouncerColumns).Select(Cell.Format),
-                .. StatsValues.SelectStandard(average, call.Control.UsesPgBouncerColumns).Select(Cell.Format),
+                .. StatsValues.SelectStandard(database.Value, context.Control.UsesPgBouncerColumns).Select(Cell.Format),
+                .. StatsValues.SelectStandard(average, context.Control.UsesPgBouncerColumns).Select(Cell.Format),
             ];
 }

@@ -36,12 +36,12 @@ internal sealed class TargetsShow()
         "late"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var clock = call.Session.Reactor.Clock;
+        var clock = context.Session.Reactor.Clock;
         return TargetSets
-            .All(call.Control)
-            .SelectMany(item => item.TrySet.Members.Select(target => Row(item.Kind, item.TrySet, target, clock)));
+            .All(context.Control)
+            .SelectMany(item => item.Set.Members.Select(target => Row(item.Kind, item.Set, target, clock)));
     }
 
     private static string?[] Row(string kind, TargetSet set, TargetState target, TimeProvider clock)
@@ -57,9 +57,9 @@ internal sealed class TargetsShow()
             Status(target),
             target.EffectiveAdmin.ToLabel(),
             target.GetEffectiveWeight(clock, clock.GetTimestamp()).ToString("0.##", CultureInfo.InvariantCulture),
-            Cell.Format(target.Entry.Backup),
+            Cell.Format(target.Entry.IsBackup),
             Cell.Format(target.ActiveCount),
-            Cell.Format(target.Peak),
+            Cell.Format(target.PeakConnections),
             Cell.Format(target.MaxConn),
             Cell.Format(target.ChosenCount),
             Cell.Format(received),
@@ -68,7 +68,7 @@ internal sealed class TargetsShow()
             target.Role?.Label,
             target.Locality?.Text,
             target.Entry.Check.IsEnabled ? target.Entry.Check.Method.ToString() : null,
-            report?.Last is { } last
+            report?.LastResult is { } last
                 ? $"{last.Code}{(last.Info.Length > 0 ? $" {last.Info}" : "")} in {(long)last.Duration.TotalMilliseconds}ms"
                 : null,
             report is null ? null : string.Concat(report.History.Select(result => result.Passed ? '+' : '-')),
@@ -95,7 +95,7 @@ internal sealed class TargetsShow()
             return "MAINT";
         if (target.Successor is { } successor)
             return $"DOWN ({successor.Name} is the primary)";
-        if (target.Agent?.IsUp == false)
+        if (target.AgentReport?.IsUp == false)
             return "DOWN (agent)";
         if (target is { UnreachableReason: { } reason, IsHealthy: true })
             return $"DOWN ({reason})";

@@ -21,18 +21,18 @@ internal sealed class TotalsShow() : Show("TOTALS", "name", "value:n")
         "client_login_count",
     ];
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var databases = call.Stats.ByDatabase();
+        var databases = context.Stats.ByDatabase();
         var total = StatsValues.Empty;
         foreach (var stats in databases.Values)
             StatsValues.Add(total, stats);
-        var average = call.Stats.History.Average(databases);
-        return [.. CreateRows("total", total, call), .. CreateRows("avg", average, call)];
+        var average = context.Stats.History.Average(databases);
+        return [.. CreateRows("total", total, context), .. CreateRows("avg", average, context)];
     }
 
-    private static IEnumerable<string?[]> CreateRows(string kind, long[] stats, ConsoleContext call) =>
+    private static IEnumerable<string?[]> CreateRows(string kind, long[] stats, ConsoleContext context) =>
         StatsValues
-            .SelectStandard(stats, call.Control.UsesPgBouncerColumns)
+            .SelectStandard(stats, context.Control.UsesPgBouncerColumns)
             .Zip(s_names, (stat, name) => new[] { $"{kind}_{name}", Cell.Format(stat) });
 }

@@ -17,16 +17,18 @@ internal sealed class UsersShow()
         "current_client_connections:i = current client connections"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
     {
-        var catalog = call.Host.Registry;
-        var accounts = catalog.Accounts.ToDictionary(
+        var registry = context.Host.Registry;
+        var serverCounts = registry.Accounts.ToDictionary(
             account => account.Name,
             account => account.ServerLimit.Count,
             StringComparer.Ordinal
         );
-        return Names(catalog.Config, accounts.Keys)
-            .Select(name => Row(catalog.Config, name, accounts.GetValueOrDefault(name), catalog.CountClients(name)));
+        return Names(registry.Config, serverCounts.Keys)
+            .Select(name =>
+                Row(registry.Config, name, serverCounts.GetValueOrDefault(name), registry.CountClients(name))
+            );
     }
 
     internal static SortedSet<string> Names(DcpConfig config, IEnumerable<string> accounts) =>

@@ -5,8 +5,8 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>PgBouncer's version, followed by dcp's name and version.</summary>
 internal sealed class VersionShow() : Show("VERSION", "version")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
         [
-            [PgBouncerVersion.Format(call.Control.Version)],
+            [PgBouncerVersion.Format(context.Control.Version)],
         ];
 }

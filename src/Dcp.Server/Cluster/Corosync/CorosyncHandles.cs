@@ -16,8 +16,8 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     [ThreadStatic]
     private static CorosyncHandles? t_dispatching;
 
-    private readonly ulong _group;
-    private readonly ulong _quorum;
+    private readonly ulong _groupHandle;
+    private readonly ulong _quorumHandle;
 
     /// <exception cref="CorosyncException">There is no connection. The message has the reason.</exception>
     internal CorosyncHandles(string group)
@@ -32,25 +32,25 @@ internal sealed unsafe class CorosyncHandles : IDisposable
                 Change = &OnMembershipChange,
             };
             Require(CpgLibrary.Initialize(&handle, CpgLibrary.ModelV1, &model, null));
-            _group = handle;
+            _groupHandle = handle;
             QuorumLibrary.Callbacks callbacks = new() { Notify = &OnQuorumChange };
-            uint kind;
-            Require(QuorumLibrary.Initialize(&handle, &callbacks, &kind));
-            _quorum = handle;
-            if (kind == 0)
+            uint quorumType;
+            Require(QuorumLibrary.Initialize(&handle, &callbacks, &quorumType));
+            _quorumHandle = handle;
+            if (quorumType == 0)
                 Events.Add(new GroupEvent.Quorum(true));
             else
-                Require(QuorumLibrary.Track(_quorum, QuorumLibrary.TrackCurrentAndChanges));
+                Require(QuorumLibrary.Track(_quorumHandle, QuorumLibrary.TrackCurrentAndChanges));
             int descriptor;
-            Require(CpgLibrary.GetDescriptor(_group, &descriptor));
+            Require(CpgLibrary.GetDescriptor(_groupHandle, &descriptor));
             GroupDescriptor = descriptor;
-            Require(QuorumLibrary.GetDescriptor(_quorum, &descriptor));
+            Require(QuorumLibrary.GetDescriptor(_quorumHandle, &descriptor));
             QuorumDescriptor = descriptor;
-            uint node;
-            Require(CpgLibrary.GetLocal(_group, &node));
-            Node = (int)node;
+            uint nodeId;
+            Require(CpgLibrary.GetLocalNodeId(_groupHandle, &nodeId));
+            NodeId = (int)nodeId;
             var name = CreateGroupName(group);
-            Require(CpgLibrary.Join(_group, &name));
+            Require(CpgLibrary.Join(_groupHandle, &name));
         }
         catch (DllNotFoundException)
         {
@@ -70,7 +70,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     internal List<GroupEvent> Events { get; } = [];
 
     /// <summary>This host's number in corosync.conf.</summary>
-    internal int Node { get; }
+    internal int NodeId { get; }
 
     internal int GroupDescriptor { get; }
 
@@ -83,8 +83,8 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         try
         {
             // Quorum comes first, so that a node that has lost it knows this before it handles other messages.
-            RequireOrBusy(QuorumLibrary.Dispatch(_quorum, DispatchAll));
-            RequireOrBusy(CpgLibrary.Dispatch(_group, DispatchAll));
+            RequireOrBusy(QuorumLibrary.Dispatch(_quorumHandle, DispatchAll));
+            RequireOrBusy(CpgLibrary.Dispatch(_groupHandle, DispatchAll));
         }
         finally
         {
@@ -99,7 +99,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         fixed (byte* start = message)
         {
             CpgLibrary.IoVector vector = new() { Start = start, Length = (nuint)message.Length };
-            var code = CpgLibrary.Send(_group, CpgLibrary.Agreed, &vector, 1);
+            var code = CpgLibrary.Send(_groupHandle, CpgLibrary.AgreedOrder, &vector, 1);
             RequireOrBusy(code);
             return code == CorosyncCode.Ok;
         }
@@ -107,10 +107,10 @@ internal sealed unsafe class CorosyncHandles : IDisposable
 
     public void Dispose()
     {
-        if (_quorum != 0)
-            _ = QuorumLibrary.End(_quorum);
-        if (_group != 0)
-            _ = CpgLibrary.End(_group);
+        if (_quorumHandle != 0)
+            _ = QuorumLibrary.End(_quorumHandle);
+        if (_groupHandle != 0)
+            _ = CpgLibrary.End(_groupHandle);
     }
 
     private static void Require(int code)
@@ -136,14 +136,14 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     private static void OnDeliver(
         ulong handle,
         CpgLibrary.GroupName* group,
-        uint node,
-        uint process,
+        uint nodeId,
+        uint processId,
         byte* message,
         nuint length
     ) =>
         t_dispatching?.Events.Add(
             new GroupEvent.Message(
-                new GroupMember((int)node, (int)process),
+                new GroupMember((int)nodeId, (int)processId),
                 new ReadOnlySpan<byte>(message, (int)length).ToArray()
             )
         );
@@ -162,7 +162,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     {
         var current = new GroupMember[(int)memberCount];
         for (var i = 0; i < current.Length; i++)
-            current[i] = new GroupMember((int)members[i].Node, (int)members[i].Process);
+            current[i] = new GroupMember((int)members[i].NodeId, (int)members[i].ProcessId);
         t_dispatching?.Events.Add(new GroupEvent.MembershipChange(current));
     }
 

@@ -4,9 +4,9 @@ namespace Dcp.Server.Cluster.Corosync;
 
 /// <summary>
 /// The connection to the other nodes. One thread waits for Corosync, for other threads' requests and for the next tick.
-/// Without Corosync, it tries again regularly. Members are for any thread if they say so.
+/// Without Corosync, it tries again regularly. Only members marked "any thread" are thread-safe.
 /// </summary>
-internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProvider clock)
+internal sealed class CorosyncLink(string groupName, IGroupHandler handler, TimeProvider clock)
     : IGroupLink,
         IAsyncDisposable
 {
@@ -17,19 +17,19 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
 
     private readonly ConcurrentQueue<Action> _posted = new();
     private readonly Queue<byte[]> _outbox = new();
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _threadExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Stays open until the process ends, because other threads may post at any time.
     private readonly int _wakeEvent = EventDescriptors.CreateEvent();
-    private volatile bool _stopping;
+    private volatile bool _isStopping;
     private CorosyncHandles? _handles;
-    private long _tickAt;
+    private long _nextTickAt;
     private long _retryAt;
 
     /// <summary>Starts the thread. Only once.</summary>
     internal void Start() => new Thread(Run) { IsBackground = true, Name = "corosync" }.Start();
 
-    /// <summary>Any thread: runs <paramref name="action"/> on the link's.</summary>
+    /// <summary>Any thread: runs <paramref name="action"/> on the link's thread.</summary>
     public void Post(Action action)
     {
         _posted.Enqueue(action);
@@ -59,24 +59,24 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
     /// <summary>Any thread. When the task ends, earlier messages have been sent, if Corosync accepts any.</summary>
     public async ValueTask DisposeAsync()
     {
-        Post(() => _stopping = true);
-        await _ended.Task.ConfigureAwait(false);
+        Post(() => _isStopping = true);
+        await _threadExited.Task.ConfigureAwait(false);
     }
 
     private void Run()
     {
-        _tickAt = _retryAt = clock.GetTimestamp();
-        while (!_stopping)
+        _nextTickAt = _retryAt = clock.GetTimestamp();
+        while (!_isStopping)
             RunGuarded(RunOnce);
         RunGuarded(FlushOutbox);
         _handles?.Dispose();
         _handles = null;
-        _ended.SetResult();
+        _threadExited.SetResult();
     }
 
     /// <summary>
-    /// Runs a step. An error in dcp must not end the process, whose clients do not need the other nodes. What this node
-    /// knows of them may be wrong afterwards, so it joins them again.
+    /// Runs a step. An error in dcp must not end the process, whose clients do not need the other nodes. This node's
+    /// view of the group may be wrong afterwards, so it rejoins.
     /// </summary>
     private void RunGuarded(Action step)
     {
@@ -88,7 +88,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
         {
             handler.OnError(exception);
             Leave();
-            _tickAt = _retryAt;
+            _nextTickAt = _retryAt;
             // Other requests may be waiting already.
             EventDescriptors.Signal(_wakeEvent);
         }
@@ -102,9 +102,9 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
         while (_posted.TryDequeue(out var action))
             action();
         DispatchAndSend();
-        if (!HasPassed(_tickAt))
+        if (!HasPassed(_nextTickAt))
             return;
-        _tickAt = TimestampAfter(TickInterval);
+        _nextTickAt = TimestampAfter(TickInterval);
         handler.OnTick();
         DispatchAndSend();
     }
@@ -133,7 +133,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
     {
         try
         {
-            _handles = new CorosyncHandles(group);
+            _handles = new CorosyncHandles(groupName);
         }
         catch (CorosyncException exception)
         {
@@ -142,7 +142,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
             return;
         }
 
-        handler.OnConnected(_handles.Node);
+        handler.OnConnected(_handles.NodeId);
     }
 
     /// <summary>Handles the events that have arrived, and sends the waiting messages.</summary>
@@ -168,7 +168,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
 
     private unsafe void Wait()
     {
-        var limit = _outbox.Count > 0 ? s_busyRetryInterval : TimeUntil(_tickAt);
+        var limit = _outbox.Count > 0 ? s_busyRetryInterval : TimeUntil(_nextTickAt);
         var pollEntries = stackalloc EventDescriptors.EventPollFd[3];
         pollEntries[0] = new() { Descriptor = _wakeEvent, Events = EventDescriptors.Readable };
         pollEntries[1] = new() { Descriptor = _handles?.GroupDescriptor ?? -1, Events = EventDescriptors.Readable };

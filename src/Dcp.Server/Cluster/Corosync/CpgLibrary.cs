@@ -10,7 +10,7 @@ internal static unsafe partial class CpgLibrary
     internal const int ModelV1 = 1;
 
     /// <summary>All members receive messages in the same order. Corosync supports no other guarantee.</summary>
-    internal const int Agreed = 2;
+    internal const int AgreedOrder = 2;
 
     private const string Library = Name;
 
@@ -30,8 +30,8 @@ internal static unsafe partial class CpgLibrary
     [StructLayout(LayoutKind.Sequential)]
     internal struct Address
     {
-        internal uint Node;
-        internal uint Process;
+        internal uint NodeId;
+        internal uint ProcessId;
         internal uint Reason;
     }
 
@@ -77,7 +77,7 @@ internal static unsafe partial class CpgLibrary
     internal static partial int Join(ulong handle, GroupName* group);
 
     [LibraryImport(Library, EntryPoint = "cpg_local_get")]
-    internal static partial int GetLocal(ulong handle, uint* node);
+    internal static partial int GetLocalNodeId(ulong handle, uint* node);
 
     [LibraryImport(Library, EntryPoint = "cpg_mcast_joined")]
     internal static partial int Send(ulong handle, int guarantee, IoVector* vectors, uint count);

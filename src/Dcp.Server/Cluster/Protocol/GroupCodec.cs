@@ -8,7 +8,9 @@ internal static class GroupCodec
 {
     internal const int Version = 1;
 
-    /// <summary>Limit of a name, in bytes. That of a pool has two, each of up to 255 characters.</summary>
+    /// <summary>
+    /// Limit of a name, in bytes. A pool's name combines database and user, each of up to 255 characters.
+    /// </summary>
     internal const int MaxNameLength = 2048;
     internal const int MaxCommandLength = 4096;
     internal const int MaxResultLength = 1024;
@@ -17,7 +19,7 @@ internal static class GroupCodec
     /// <summary>
     /// Limit of lines in one part of a <see cref="BudgetSync"/>, which is far below Corosync's limit of 1 MB.
     /// </summary>
-    internal const int MaxLines = 100;
+    internal const int MaxBudgetLines = 100;
 
     private const int MaxSecretLength = 256;
     private const int Magic = 0xDC;
@@ -98,7 +100,7 @@ internal static class GroupCodec
         {
             case Hello hello:
                 output.WriteString(hello.Version);
-                output.WriteInt64(hello.LayoutHash);
+                output.WriteInt64(hello.NodeListHash);
                 break;
             case NodeCancelRequest cancelRequest:
                 output.WriteInt64(cancelRequest.Id);
@@ -119,32 +121,32 @@ internal static class GroupCodec
                 output.WriteString(commandResponse.Text);
                 break;
             case NodeOff off:
-                output.WriteInt64(off.View);
-                output.WriteInt32(off.Node);
+                output.WriteInt64(off.ViewId);
+                output.WriteInt32(off.NodeId);
                 break;
             case BudgetSync sync:
                 Write(output, sync);
                 break;
             case BudgetDemand demand:
-                output.WriteString(demand.Budget);
+                output.WriteString(demand.BudgetName);
                 output.WriteLimits(demand.Limits);
                 output.WriteInt32(demand.Demand);
                 break;
             case BudgetRelease release:
-                output.WriteInt32(release.Sync);
-                output.WriteString(release.Budget);
+                output.WriteInt32(release.SyncNumber);
+                output.WriteString(release.BudgetName);
                 output.WriteInt32(release.Count);
                 break;
             case BudgetRequest request:
-                output.WriteInt32(request.Sync);
-                output.WriteInt32(request.Number);
-                output.WriteString(request.Budget);
+                output.WriteInt32(request.SyncNumber);
+                output.WriteInt32(request.RequestNumber);
+                output.WriteString(request.BudgetName);
                 output.WriteInt32(request.Count);
                 break;
             case BudgetReserved reserved:
-                output.WriteInt32(reserved.Node);
-                output.WriteInt32(reserved.Sync);
-                output.WriteInt32(reserved.Number);
+                output.WriteInt32(reserved.NodeId);
+                output.WriteInt32(reserved.SyncNumber);
+                output.WriteInt32(reserved.RequestNumber);
                 output.WriteInt32(reserved.Count);
                 break;
         }
@@ -152,21 +154,21 @@ internal static class GroupCodec
 
     private static void Write(GroupMessageWriter output, BudgetSync sync)
     {
-        output.WriteInt32(sync.Sync);
-        output.WriteInt64(sync.View);
-        output.WriteInt32(sync.Part);
+        output.WriteInt32(sync.SyncNumber);
+        output.WriteInt64(sync.ViewId);
+        output.WriteInt32(sync.PartIndex);
         output.WriteBool(sync.IsLast);
-        output.WriteBool(sync.Fresh);
+        output.WriteBool(sync.IsFresh);
         output.WriteInt32(sync.Nodes.Count);
         foreach (var node in sync.Nodes)
             output.WriteByte((node.IsUnknown ? 1 : 0) | (node.IsOff ? 2 : 0));
         output.WriteInt32(sync.Lines.Count);
         foreach (var line in sync.Lines)
         {
-            output.WriteString(line.Budget);
+            output.WriteString(line.BudgetName);
             output.WriteLimits(line.Limits);
             output.WriteInt32(line.Demand);
-            foreach (var held in line.Held)
+            foreach (var held in line.HeldByNode)
                 output.WriteInt32(held);
         }
     }
@@ -234,7 +236,7 @@ internal static class GroupCodec
             nodes[i] = new NodeKnowledge((bits & 1) != 0, (bits & 2) != 0);
         }
 
-        var lines = new BudgetLine[input.ReadCount(MaxLines)];
+        var lines = new BudgetLine[input.ReadCount(MaxBudgetLines)];
         for (var i = 0; i < lines.Length; i++)
         {
             var (name, limits, demand) = (input.ReadString(MaxNameLength), input.ReadLimits(), input.ReadCount());

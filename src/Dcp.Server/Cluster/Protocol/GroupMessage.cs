@@ -6,9 +6,9 @@ namespace Dcp.Server.Cluster.Protocol;
 internal abstract record GroupMessage;
 
 /// <summary>Sent by each member after every change of the membership.</summary>
-/// <param name="LayoutHash">The number for the list of nodes in its file. Members with different lists share
+/// <param name="NodeListHash">The hash of the sender's list of nodes. Members with different lists share
 /// nothing.</param>
-internal sealed record Hello(string Version, long LayoutHash) : GroupMessage;
+internal sealed record Hello(string Version, long NodeListHash) : GroupMessage;
 
 /// <summary>A cancel request for a client that the sender does not have.</summary>
 internal sealed record NodeCancelRequest(long Id, int ProcessId, byte[] Secret) : GroupMessage;
@@ -24,37 +24,37 @@ internal sealed record NodeCommandResponse(long Id, bool Ok, string Text) : Grou
 /// A member's budgets, and its knowledge of other nodes, in one or more parts. A membership shares nothing until each
 /// of its members has sent this.
 /// </summary>
-/// <param name="Sync">The number of this report. The sender's later messages refer to it.</param>
-/// <param name="View">The membership that the report is for.</param>
-/// <param name="Fresh">The sender was not part of any membership that shared connections, so its knowledge of absent
+/// <param name="SyncNumber">The number of this report. The sender's later messages refer to it.</param>
+/// <param name="ViewId">The membership that the report is for.</param>
+/// <param name="IsFresh">The sender was not part of any membership that shared connections, so its knowledge of absent
 /// nodes does not count.</param>
 /// <param name="Nodes">The sender's knowledge of each node; the first one has index 0.</param>
 internal sealed record BudgetSync(
-    int Sync,
-    long View,
-    int Part,
+    int SyncNumber,
+    long ViewId,
+    int PartIndex,
     bool IsLast,
-    bool Fresh,
+    bool IsFresh,
     IReadOnlyList<NodeKnowledge> Nodes,
     IReadOnlyList<BudgetLine> Lines
 ) : GroupMessage;
 
 /// <summary>The number of connections that a member could use.</summary>
-internal sealed record BudgetDemand(string Budget, BudgetLimits Limits, int Demand) : GroupMessage;
+internal sealed record BudgetDemand(string BudgetName, BudgetLimits Limits, int Demand) : GroupMessage;
 
 /// <summary>The sender gives up this number of connections.</summary>
-internal sealed record BudgetRelease(int Sync, string Budget, int Count) : GroupMessage;
+internal sealed record BudgetRelease(int SyncNumber, string BudgetName, int Count) : GroupMessage;
 
 /// <summary>
 /// The sender requests this number of connections. The others reserve them when they receive the message, and the
 /// sender may use them once all have confirmed.
 /// </summary>
-internal sealed record BudgetRequest(int Sync, int Number, string Budget, int Count) : GroupMessage;
+internal sealed record BudgetRequest(int SyncNumber, int RequestNumber, string BudgetName, int Count) : GroupMessage;
 
-internal sealed record BudgetReserved(int Node, int Sync, int Number, int Count) : GroupMessage;
+internal sealed record BudgetReserved(int NodeId, int SyncNumber, int RequestNumber, int Count) : GroupMessage;
 
 /// <summary>A node that is not a member is certainly powered off, as found out in this membership.</summary>
-internal sealed record NodeOff(long View, int Node) : GroupMessage;
+internal sealed record NodeOff(long ViewId, int NodeId) : GroupMessage;
 
 /// <summary>The sender has closed its servers and ends.</summary>
 internal sealed record Goodbye : GroupMessage;

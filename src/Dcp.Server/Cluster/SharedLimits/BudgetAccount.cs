@@ -11,22 +11,22 @@ internal sealed class BudgetAccount(string name, int maxNodeId)
     /// For each node, the upper limit of its connections above the guaranteed part. A node may use fewer, but never
     /// more than the other nodes have recorded here.
     /// </summary>
-    internal int[] Held { get; private set; } = new int[maxNodeId + 1];
+    internal int[] HeldByNode { get; private set; } = new int[maxNodeId + 1];
 
-    internal int[] Demand { get; private set; } = new int[maxNodeId + 1];
+    internal int[] DemandByNode { get; private set; } = new int[maxNodeId + 1];
 
-    internal BudgetLimits[] Limits { get; private set; } = new BudgetLimits[maxNodeId + 1];
+    internal BudgetLimits[] LimitsByNode { get; private set; } = new BudgetLimits[maxNodeId + 1];
 
     /// <summary>This node's own part; null if it does not have this budget.</summary>
     internal LocalBudget? Local { get; set; }
 
-    internal bool IsEmpty => Local is null && Held.All(held => held == 0);
+    internal bool IsEmpty => Local is null && HeldByNode.All(held => held == 0);
 
     /// <summary>Forgets the nodes' values after a change of the list of nodes.</summary>
     internal void Renumber(int maxNodeId)
     {
-        Held = new int[maxNodeId + 1];
-        Demand = new int[maxNodeId + 1];
-        Limits = new BudgetLimits[maxNodeId + 1];
+        HeldByNode = new int[maxNodeId + 1];
+        DemandByNode = new int[maxNodeId + 1];
+        LimitsByNode = new BudgetLimits[maxNodeId + 1];
     }
 }

@@ -3,7 +3,7 @@ using Dcp.Server.Pools;
 namespace Dcp.Server.Cluster.SharedLimits;
 
 /// <summary>
-/// Connects a shared limit to a pool's or a database's own one, which the pools read as a plain number.
+/// Applies this node's share of a cluster-wide limit to the local limit that pools check.
 /// </summary>
 /// <param name="pools">The pools whose servers count.</param>
 internal sealed class BudgetGate(ConnectionLimit budget, Func<IEnumerable<Pool>> pools) : IBudgetGate
@@ -12,9 +12,9 @@ internal sealed class BudgetGate(ConnectionLimit budget, Func<IEnumerable<Pool>>
 
     public int SetLimit(int limit)
     {
-        var before = budget.Max;
+        var oldLimit = budget.Max;
         var inUse = budget.SetMax(limit);
-        if (limit > before)
+        if (limit > oldLimit)
         {
             foreach (var pool in pools())
                 pool.GrowForWaiters();

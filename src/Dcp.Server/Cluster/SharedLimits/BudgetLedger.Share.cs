@@ -6,16 +6,16 @@ namespace Dcp.Server.Cluster.SharedLimits;
 internal sealed partial class BudgetLedger
 {
     /// <summary>
-    /// The members may distribute free connections. A majority of all nodes may, because there cannot be a second one.
-    /// Half of them may if the other half is certainly off.
+    /// Whether the members may distribute free connections. That takes a majority of all nodes, or exactly half if the
+    /// other half is known to be off.
     /// </summary>
     internal bool CanDistribute =>
         IsSynced
         && !IsMismatched
         && !_hasDuplicateMember
         && (
-            2 * Present.Count() > _nodeIds.Count
-            || (2 * Present.Count() == _nodeIds.Count && Absent.All(node => _records[node].Knowledge.IsOff))
+            2 * PresentNodes.Count() > _nodeIds.Count
+            || (2 * PresentNodes.Count() == _nodeIds.Count && AbsentNodes.All(node => _records[node].Knowledge.IsOff))
         );
 
     /// <summary>
@@ -25,7 +25,7 @@ internal sealed partial class BudgetLedger
     internal BudgetLimits? GetAgreedLimits(BudgetAccount account)
     {
         BudgetLimits? agreed = null;
-        foreach (var limits in Present.Select(node => account.Limits[node]).Where(limits => limits.IsSet))
+        foreach (var limits in PresentNodes.Select(node => account.LimitsByNode[node]).Where(limits => limits.IsSet))
         {
             if (agreed is { } other && other != limits)
                 return null;
@@ -39,7 +39,7 @@ internal sealed partial class BudgetLedger
     /// The number of connections that no node holds. Negative while a reduced budget is still in use.
     /// </summary>
     internal long CountFree(BudgetAccount account, BudgetLimits limits) =>
-        CountDistributable(account, limits) - Present.Sum(node => (long)account.Held[node]);
+        CountDistributable(account, limits) - PresentNodes.Sum(node => (long)account.HeldByNode[node]);
 
     /// <summary>Applies the present limits, and sends the resulting messages.</summary>
     internal void Rebalance()
@@ -50,7 +50,7 @@ internal sealed partial class BudgetLedger
             return;
         foreach (
             var name in _accounts
-                .Values.Where(account => account.IsEmpty && Present.All(node => !account.Limits[node].IsSet))
+                .Values.Where(account => account.IsEmpty && PresentNodes.All(node => !account.LimitsByNode[node].IsSet))
                 .Select(account => account.Name)
                 .ToList()
         )
@@ -62,24 +62,24 @@ internal sealed partial class BudgetLedger
         if (account.Local is not { } local)
             return;
         var desired = GetDesiredShare(account, local);
-        var target = Math.Min(desired, local.Usable);
+        var target = Math.Min(desired, local.UsableExtra);
         local.Limit = local.Limits.Guaranteed + target;
         local.InUse = local.Gate.SetLimit(local.Limit);
 
         // Connections in use above the limit still count for this node until they are given back.
-        var kept = Math.Max(target, local.InUse - local.Limits.Guaranteed);
+        var retainedShare = Math.Max(target, local.InUse - local.Limits.Guaranteed);
         if (_localNode == 0)
         {
-            local.Usable = Math.Max(0, kept);
+            local.UsableExtra = Math.Max(0, retainedShare);
             return;
         }
 
         if (!IsSynced || _isShuttingDown)
             return;
-        if (kept < local.Usable)
+        if (retainedShare < local.UsableExtra)
         {
-            send(new BudgetRelease(_syncNumber, account.Name, local.Usable - kept));
-            local.Usable = kept;
+            send(new BudgetRelease(_syncNumber, account.Name, local.UsableExtra - retainedShare));
+            local.UsableExtra = retainedShare;
         }
 
         if (local.Demand != local.ReportedDemand)
@@ -89,21 +89,21 @@ internal sealed partial class BudgetLedger
         }
 
         if (
-            desired > local.Usable
-            && local.PendingRequest == 0
+            desired > local.UsableExtra
+            && local.PendingRequestNumber == 0
             && CanDistribute
             && IsQuorate
             && GetAgreedLimits(account) is { } limits
             && CountFree(account, limits) is > 0 and var free
         )
         {
-            local.PendingRequest = ++_requestNumber;
+            local.PendingRequestNumber = ++_requestNumber;
             send(
                 new BudgetRequest(
                     _syncNumber,
-                    local.PendingRequest,
+                    local.PendingRequestNumber,
                     account.Name,
-                    (int)Math.Min(desired - local.Usable, free)
+                    (int)Math.Min(desired - local.UsableExtra, free)
                 )
             );
         }
@@ -115,7 +115,7 @@ internal sealed partial class BudgetLedger
         if (_localNode == 0 || !IsQuorate || _isShuttingDown)
             return 0;
         if (!CanDistribute || GetAgreedLimits(account) is not { } limits)
-            return local.Usable;
+            return local.UsableExtra;
         var free = CountFree(account, limits);
 
         // Connections that an absent node may hold cannot be distributed, and giving up others would not help any node.
@@ -123,15 +123,15 @@ internal sealed partial class BudgetLedger
             free < 0
             && free - CountDistributable(account, limits) >= ((long)_nodeIds.Count * limits.Guaranteed) - limits.Total
         )
-            return local.Usable;
-        List<int> present = [.. Present];
-        List<int> demands = [.. present.Select(node => Math.Max(0, account.Demand[node] - limits.Guaranteed))];
+            return local.UsableExtra;
+        List<int> present = [.. PresentNodes];
+        List<int> demands = [.. present.Select(node => Math.Max(0, account.DemandByNode[node] - limits.Guaranteed))];
         var shares = FairShare.Divide(CountDistributable(account, limits), demands);
-        var missing = present.Select((node, i) => Math.Max(0L, shares[i] - account.Held[node])).Sum() - free;
-        var localIndex = shares[present.IndexOf(_localNode)];
+        var shortfall = present.Select((node, i) => Math.Max(0L, shares[i] - account.HeldByNode[node])).Sum() - free;
+        var localShare = shares[present.IndexOf(_localNode)];
 
         // The node keeps connections that no other node needs, because asking for them again would take time.
-        return missing > 0 ? localIndex : Math.Max(localIndex, local.Usable);
+        return shortfall > 0 ? localShare : Math.Max(localShare, local.UsableExtra);
     }
 
     /// <summary>
@@ -141,55 +141,58 @@ internal sealed partial class BudgetLedger
     private long CountDistributable(BudgetAccount account, BudgetLimits limits)
     {
         var remaining = limits.Total - ((long)_nodeIds.Count * limits.Guaranteed);
-        foreach (var node in Absent)
-            remaining -= _records[node].Knowledge.IsUnknown ? remaining : account.Held[node];
+        foreach (var node in AbsentNodes)
+            remaining -= _records[node].Knowledge.IsUnknown ? remaining : account.HeldByNode[node];
         return remaining;
     }
 
-    private void Record(int from, BudgetDemand demand)
+    private void Record(int senderId, BudgetDemand demand)
     {
         if (!IsSynced)
             return;
-        var account = GetOrAddAccount(demand.Budget);
-        account.Demand[from] = demand.Demand;
-        if (!account.Limits[from].IsSet)
-            account.Limits[from] = demand.Limits;
+        var account = GetOrAddAccount(demand.BudgetName);
+        account.DemandByNode[senderId] = demand.Demand;
+        if (!account.LimitsByNode[senderId].IsSet)
+            account.LimitsByNode[senderId] = demand.Limits;
     }
 
     /// <summary>
     /// Records connections for the node that has requested them. All members handle the same messages in the same
     /// order, so they have the same record.
     /// </summary>
-    private void Reserve(int from, BudgetRequest request)
+    private void Reserve(int senderId, BudgetRequest request)
     {
-        if (!_accounts.TryGetValue(request.Budget, out var account))
+        if (!_accounts.TryGetValue(request.BudgetName, out var account))
             return;
         var count = 0;
         if (CanDistribute && GetAgreedLimits(account) is { } limits)
             count = (int)Math.Clamp(CountFree(account, limits), 0, request.Count);
-        account.Held[from] += count;
-        if (from != _localNode)
+        account.HeldByNode[senderId] += count;
+        if (senderId != _localNode)
         {
-            send(new BudgetReserved(from, request.Sync, request.Number, count));
+            send(new BudgetReserved(senderId, request.SyncNumber, request.RequestNumber, count));
             return;
         }
 
-        if (account.Local is not { } local || local.PendingRequest != request.Number)
+        if (account.Local is not { } local || local.PendingRequestNumber != request.RequestNumber)
             return;
-        local.Reserved = count;
-        local.Unconfirmed = [.. Present.Where(node => node != _localNode)];
+        local.ReservedCount = count;
+        local.UnconfirmedNodes = [.. PresentNodes.Where(node => node != _localNode)];
         Grant(local);
     }
 
-    private void Confirm(int from, BudgetReserved reserved)
+    private void Confirm(int senderId, BudgetReserved reserved)
     {
         foreach (var account in _accounts.Values)
         {
-            if (account.Local is not { Unconfirmed: { } unconfirmed } local || local.PendingRequest != reserved.Number)
+            if (
+                account.Local is not { UnconfirmedNodes: { } unconfirmed } local
+                || local.PendingRequestNumber != reserved.RequestNumber
+            )
                 continue;
-            if (!unconfirmed.Remove(from))
+            if (!unconfirmed.Remove(senderId))
                 return;
-            local.Reserved = Math.Min(local.Reserved, reserved.Count);
+            local.ReservedCount = Math.Min(local.ReservedCount, reserved.Count);
             Grant(local);
             return;
         }
@@ -197,10 +200,10 @@ internal sealed partial class BudgetLedger
 
     private static void Grant(LocalBudget local)
     {
-        if (local.Unconfirmed is not { Count: 0 })
+        if (local.UnconfirmedNodes is not { Count: 0 })
             return;
-        local.Usable += local.Reserved;
-        local.PendingRequest = 0;
-        local.Unconfirmed = null;
+        local.UsableExtra += local.ReservedCount;
+        local.PendingRequestNumber = 0;
+        local.UnconfirmedNodes = null;
     }
 }

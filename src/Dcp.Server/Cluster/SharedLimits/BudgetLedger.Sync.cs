@@ -13,17 +13,17 @@ internal sealed partial class BudgetLedger
         _syncNumber++;
         List<BudgetLine> lines = [.. _accounts.Values.Where(account => !account.IsEmpty).Select(CreateLine)];
         NodeKnowledge[] knowledge = [.. _records.Skip(1).Select(record => record.Knowledge)];
-        var parts = Math.Max(1, (lines.Count + GroupCodec.MaxLines - 1) / GroupCodec.MaxLines);
-        for (var part = 0; part < parts; part++)
+        var partCount = Math.Max(1, (lines.Count + GroupCodec.MaxBudgetLines - 1) / GroupCodec.MaxBudgetLines);
+        for (var part = 0; part < partCount; part++)
         {
-            var chunk = lines.Skip(part * GroupCodec.MaxLines).Take(GroupCodec.MaxLines).ToList();
-            send(new BudgetSync(_syncNumber, _viewId, part, part == parts - 1, _isFresh, knowledge, chunk));
+            var chunk = lines.Skip(part * GroupCodec.MaxBudgetLines).Take(GroupCodec.MaxBudgetLines).ToList();
+            send(new BudgetSync(_syncNumber, _viewId, part, part == partCount - 1, _isFresh, knowledge, chunk));
         }
     }
 
     private BudgetLine CreateLine(BudgetAccount account)
     {
-        int[] held = [.. account.Held.Skip(1)];
+        int[] held = [.. account.HeldByNode.Skip(1)];
         if (account.Local is not { } local)
         {
             held[_localNode - 1] = 0;
@@ -32,31 +32,31 @@ internal sealed partial class BudgetLedger
 
         // A pending request is cancelled here, and pending releases are done.
         ClearRequest(local);
-        held[_localNode - 1] = local.Usable;
+        held[_localNode - 1] = local.UsableExtra;
         local.ReportedDemand = local.Demand;
         return new BudgetLine(account.Name, local.Limits, local.Demand, held);
     }
 
-    private void Record(int from, BudgetSync sync)
+    private void Record(int senderId, BudgetSync sync)
     {
-        if (sync.View != _viewId || sync.Nodes.Count != MaxNodeId)
+        if (sync.ViewId != _viewId || sync.Nodes.Count != MaxNodeId)
             return;
-        var record = _records[from];
-        if (sync.Part == 0)
-            record.Parts.Clear();
-        else if (record.Parts.Count != sync.Part || record.Parts[0].Sync != sync.Sync)
+        var record = _records[senderId];
+        if (sync.PartIndex == 0)
+            record.ReportParts.Clear();
+        else if (record.ReportParts.Count != sync.PartIndex || record.ReportParts[0].SyncNumber != sync.SyncNumber)
             return;
-        record.Parts.Add(sync);
+        record.ReportParts.Add(sync);
         if (!sync.IsLast)
             return;
         if (IsSynced)
         {
-            ApplyReport(from);
+            ApplyReport(senderId);
         }
-        else if (Present.All(node => _records[node].IsComplete))
+        else if (PresentNodes.All(node => _records[node].HasCompleteReport))
         {
             ApplyAbsentNodeReports();
-            foreach (var node in Present)
+            foreach (var node in PresentNodes)
                 ApplyReport(node);
             IsSynced = true;
             _isFresh = false;
@@ -69,45 +69,47 @@ internal sealed partial class BudgetLedger
         var record = _records[node];
         foreach (var account in _accounts.Values)
         {
-            account.Held[node] = 0;
-            account.Demand[node] = 0;
-            account.Limits[node] = default;
+            account.HeldByNode[node] = 0;
+            account.DemandByNode[node] = 0;
+            account.LimitsByNode[node] = default;
         }
 
-        foreach (var line in record.Parts.SelectMany(part => part.Lines))
+        foreach (var line in record.ReportParts.SelectMany(part => part.Lines))
         {
-            var account = GetOrAddAccount(line.Budget);
-            account.Held[node] = line.Held[node - 1];
-            account.Demand[node] = line.Demand;
-            account.Limits[node] = line.Limits;
+            var account = GetOrAddAccount(line.BudgetName);
+            account.HeldByNode[node] = line.HeldByNode[node - 1];
+            account.DemandByNode[node] = line.Demand;
+            account.LimitsByNode[node] = line.Limits;
         }
 
-        record.SyncNumber = record.Parts[0].Sync;
+        record.SyncNumber = record.ReportParts[0].SyncNumber;
         record.Knowledge = default;
-        record.Parts.Clear();
+        record.ReportParts.Clear();
     }
 
     /// <summary>
-    /// Applies the members' knowledge of absent nodes. An absent node can only have received more together with a
-    /// majority of all nodes. So if half of all nodes are present and remember, one of them took part. Otherwise the
+    /// Applies the members' knowledge of absent nodes. An absent node's share can only have grown with a majority's
+    /// consent. So if half of all nodes are present and have kept their state, one of them knows of it. Otherwise the
     /// absent node may hold any number.
     /// </summary>
     private void ApplyAbsentNodeReports()
     {
-        List<int> witnesses = [.. Present.Where(node => !_records[node].Parts[0].Fresh)];
-        var isEnough = 2 * witnesses.Count >= _nodeIds.Count;
-        foreach (var absent in Absent)
+        List<int> witnesses = [.. PresentNodes.Where(node => !_records[node].ReportParts[0].IsFresh)];
+        var hasEnoughWitnesses = 2 * witnesses.Count >= _nodeIds.Count;
+        foreach (var absent in AbsentNodes)
         {
-            var words = witnesses.Select(node => _records[node].Parts[0].Nodes[absent - 1]).ToList();
-            _records[absent].Knowledge = isEnough
-                ? new NodeKnowledge(words.Any(word => word.IsUnknown), words.All(word => word.IsOff))
+            var reports = witnesses.Select(node => _records[node].ReportParts[0].Nodes[absent - 1]).ToList();
+            _records[absent].Knowledge = hasEnoughWitnesses
+                ? new NodeKnowledge(reports.Any(report => report.IsUnknown), reports.All(report => report.IsOff))
                 : new NodeKnowledge(IsUnknown: true, IsOff: false);
             foreach (var account in _accounts.Values)
-                account.Held[absent] = 0;
-            foreach (var line in witnesses.SelectMany(node => _records[node].Parts).SelectMany(part => part.Lines))
+                account.HeldByNode[absent] = 0;
+            foreach (
+                var line in witnesses.SelectMany(node => _records[node].ReportParts).SelectMany(part => part.Lines)
+            )
             {
-                var account = GetOrAddAccount(line.Budget);
-                account.Held[absent] = Math.Max(account.Held[absent], line.Held[absent - 1]);
+                var account = GetOrAddAccount(line.BudgetName);
+                account.HeldByNode[absent] = Math.Max(account.HeldByNode[absent], line.HeldByNode[absent - 1]);
             }
         }
     }

@@ -7,12 +7,12 @@ namespace Dcp.Server.Cluster.SharedLimits;
 /// node may always use its guaranteed part, and more only if every other member has recorded that. No clock, no IO, one
 /// thread: it receives events, and returns messages and limits.
 /// </summary>
-/// <param name="nodes">The number of nodes in the cluster, present or not.</param>
+/// <param name="nodeCount">The number of nodes in the cluster, present or not.</param>
 /// <param name="send">Sends a message to all members, including this one.</param>
-internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
+internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> send)
 {
-    private IReadOnlyList<int> _nodeIds = [.. Enumerable.Range(1, nodes)];
-    private NodeRecord[] _records = CreateRecords(nodes);
+    private IReadOnlyList<int> _nodeIds = [.. Enumerable.Range(1, nodeCount)];
+    private NodeRecord[] _records = CreateRecords(nodeCount);
     private readonly Dictionary<string, BudgetAccount> _accounts = new(StringComparer.Ordinal);
     private int _localNode;
     private int _syncNumber;
@@ -39,27 +39,27 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
     internal bool IsMismatched { get; set; }
 
     /// <summary>The nodes that are not members and may still hold connections.</summary>
-    internal IEnumerable<int> InDoubt =>
-        Others.Where(node => !_records[node].IsPresent && !_records[node].Knowledge.IsOff);
+    internal IEnumerable<int> NodesInDoubt =>
+        OtherNodes.Where(node => !_records[node].IsPresent && !_records[node].Knowledge.IsOff);
 
     internal bool IsPresent(int node) => _records[node].IsPresent;
 
     internal NodeKnowledge GetKnowledge(int node) => _records[node].Knowledge;
 
-    private IEnumerable<int> All => _nodeIds;
+    private IEnumerable<int> AllNodes => _nodeIds;
 
     /// <summary>The highest node number.</summary>
     private int MaxNodeId => _records.Length - 1;
 
-    private IEnumerable<int> Others => All.Where(node => node != _localNode);
+    private IEnumerable<int> OtherNodes => AllNodes.Where(node => node != _localNode);
 
-    private IEnumerable<int> Present => All.Where(node => _records[node].IsPresent);
+    private IEnumerable<int> PresentNodes => AllNodes.Where(node => _records[node].IsPresent);
 
-    private IEnumerable<int> Absent => All.Where(node => !_records[node].IsPresent);
+    private IEnumerable<int> AbsentNodes => AllNodes.Where(node => !_records[node].IsPresent);
 
     /// <summary>
     /// Applies a new list of nodes. The node has to join the group again and report its connections. Until all members
-    /// have the same list, each keeps its present number.
+    /// have the same list, each keeps its current share.
     /// </summary>
     internal void SetNodes(IReadOnlyList<int> nodeIds)
     {
@@ -85,7 +85,7 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
         }
 
         foreach (var account in _accounts.Values)
-            Array.Clear(account.Held);
+            Array.Clear(account.HeldByNode);
     }
 
     /// <summary>Notes the loss of contact. Only the guaranteed part remains.</summary>
@@ -114,15 +114,15 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
     /// </summary>
     internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
-        _hasDuplicateMember = members.GroupBy(member => member.Node).Any(group => group.Count() > 1);
+        _hasDuplicateMember = members.GroupBy(member => member.NodeId).Any(group => group.Count() > 1);
         _viewId = ComputeViewId(members);
         IsSynced = false;
-        foreach (var node in All)
+        foreach (var node in AllNodes)
         {
             var record = _records[node];
-            record.IsPresent = members.Any(member => member.Node == node);
+            record.IsPresent = members.Any(member => member.NodeId == node);
             record.SyncNumber = 0;
-            record.Parts.Clear();
+            record.ReportParts.Clear();
             if (record.IsPresent)
                 record.Knowledge = record.Knowledge with { IsOff = false };
         }
@@ -145,27 +145,28 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
             case BudgetDemand demand:
                 Record(from, demand);
                 break;
-            case BudgetRelease release when IsCurrent(from, release.Sync):
-                if (_accounts.TryGetValue(release.Budget, out var released))
-                    released.Held[from] -= Math.Min(release.Count, released.Held[from]);
+            case BudgetRelease release when IsCurrent(from, release.SyncNumber):
+                if (_accounts.TryGetValue(release.BudgetName, out var releasedAccount))
+                    releasedAccount.HeldByNode[from] -= Math.Min(release.Count, releasedAccount.HeldByNode[from]);
                 break;
-            case BudgetRequest request when IsCurrent(from, request.Sync):
+            case BudgetRequest request when IsCurrent(from, request.SyncNumber):
                 Reserve(from, request);
                 break;
-            case BudgetReserved reserved when reserved.Node == _localNode && reserved.Sync == _syncNumber && IsSynced:
+            case BudgetReserved reserved
+                when reserved.NodeId == _localNode && reserved.SyncNumber == _syncNumber && IsSynced:
                 Confirm(from, reserved);
                 break;
             case NodeOff off
-                when off.View == _viewId
+                when off.ViewId == _viewId
                     && IsSynced
-                    && off.Node >= 1
-                    && off.Node <= MaxNodeId
-                    && !_records[off.Node].IsPresent:
-                Clear(off.Node);
+                    && off.NodeId >= 1
+                    && off.NodeId <= MaxNodeId
+                    && !_records[off.NodeId].IsPresent:
+                MarkOff(off.NodeId);
                 break;
             case Goodbye:
                 foreach (var account in _accounts.Values)
-                    account.Held[from] = 0;
+                    account.HeldByNode[from] = 0;
                 _records[from].Knowledge = new NodeKnowledge(IsUnknown: false, IsOff: true);
                 break;
             default:
@@ -185,7 +186,7 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
             var isReplaced = account.Local is not null;
             account.Local = new LocalBudget(gate)
             {
-                Usable = account.Local?.Usable ?? 0,
+                UsableExtra = account.Local?.UsableExtra ?? 0,
                 Limits = limits,
                 Demand = demand,
             };
@@ -199,12 +200,12 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
         if (local.Limits == limits)
             return;
 
-        // Connections of the old guaranteed part that are in use now count as held, and the others must know this
-        // before they take them.
+        // Connections of the old guaranteed part that are in use now count as held, and the other nodes must learn this
+        // before they claim those connections.
         local.Limits = limits;
-        local.Limit = limits.Guaranteed + local.Usable;
+        local.Limit = limits.Guaranteed + local.UsableExtra;
         local.InUse = gate.SetLimit(local.Limit);
-        local.Usable = Math.Max(local.Usable, local.InUse - limits.Guaranteed);
+        local.UsableExtra = Math.Max(local.UsableExtra, local.InUse - limits.Guaranteed);
         Announce();
     }
 
@@ -214,7 +215,7 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
         if (!_accounts.TryGetValue(name, out var account) || account.Local is not { } local)
             return;
         local.Demand = 0;
-        local.Usable = 0;
+        local.UsableExtra = 0;
         account.Local = null;
         Announce();
     }
@@ -228,16 +229,16 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
     }
 
     /// <summary>Notes that a node is certainly powered off. The check must have begun in this membership.</summary>
-    internal void OnNodeOff(int node, long view)
+    internal void OnNodeOff(int node, long viewId)
     {
         if (
             _localNode != 0
-            && view == _viewId
+            && viewId == _viewId
             && IsSynced
             && !_records[node].IsPresent
             && !_records[node].Knowledge.IsOff
         )
-            send(new NodeOff(view, node));
+            send(new NodeOff(viewId, node));
     }
 
     private static NodeRecord[] CreateRecords(int maxNodeId) =>
@@ -247,15 +248,15 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
     {
         if (local is null)
             return;
-        local.PendingRequest = 0;
-        local.Unconfirmed = null;
+        local.PendingRequestNumber = 0;
+        local.UnconfirmedNodes = null;
         local.ReportedDemand = -1;
     }
 
-    private void Clear(int node)
+    private void MarkOff(int node)
     {
         foreach (var account in _accounts.Values)
-            account.Held[node] = 0;
+            account.HeldByNode[node] = 0;
         _records[node].Knowledge = new NodeKnowledge(IsUnknown: false, IsOff: true);
     }
 
@@ -265,10 +266,10 @@ internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
     private static long ComputeViewId(IReadOnlyList<GroupMember> members)
     {
         var hash = 14695981039346656037UL;
-        foreach (var member in members.OrderBy(member => (member.Node, member.Process)))
+        foreach (var member in members.OrderBy(member => (member.NodeId, member.ProcessId)))
         {
-            hash = (hash ^ (uint)member.Node) * 1099511628211UL;
-            hash = (hash ^ (uint)member.Process) * 1099511628211UL;
+            hash = (hash ^ (uint)member.NodeId) * 1099511628211UL;
+            hash = (hash ^ (uint)member.ProcessId) * 1099511628211UL;
         }
 
         return (long)hash;

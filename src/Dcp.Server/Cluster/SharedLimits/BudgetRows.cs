@@ -36,7 +36,7 @@ internal static class BudgetRows
                 isAlone ? "alone" : GetState(ledger, account)
             );
         var isUnknown = ledger.GetKnowledge(node).IsUnknown;
-        var held = isUnknown ? total - (nodes.NodeIds.Count * guaranteed) : account.Held[node];
+        var held = isUnknown ? total - (nodes.NodeIds.Count * guaranteed) : account.HeldByNode[node];
         var state =
             ledger.IsPresent(node) ? "member"
             : ledger.GetKnowledge(node).IsOff ? "off"
@@ -49,7 +49,7 @@ internal static class BudgetRows
             guaranteed,
             held,
             null,
-            ledger.IsPresent(node) ? account.Demand[node] : null,
+            ledger.IsPresent(node) ? account.DemandByNode[node] : null,
             state
         );
     }

@@ -9,13 +9,13 @@ internal sealed class LocalBudget(IBudgetGate gate)
 
     internal BudgetLimits Limits { get; set; }
 
-    /// <summary>The number of connections that the node could use, and the last reported one.</summary>
+    /// <summary>The number of connections that the node could use.</summary>
     internal int Demand { get; set; }
 
     internal int ReportedDemand { get; set; } = -1;
 
     /// <summary>The number of connections that the node may use above its guaranteed part.</summary>
-    internal int Usable { get; set; }
+    internal int UsableExtra { get; set; }
 
     /// <summary>The present limit.</summary>
     internal int Limit { get; set; }
@@ -24,14 +24,14 @@ internal sealed class LocalBudget(IBudgetGate gate)
     internal int InUse { get; set; }
 
     /// <summary>The number of the pending request, 0 for none.</summary>
-    internal int PendingRequest { get; set; }
+    internal int PendingRequestNumber { get; set; }
 
     /// <summary>
     /// The members that have not yet reserved the requested connections; null until the node has received its own
     /// request.
     /// </summary>
-    internal HashSet<int>? Unconfirmed { get; set; }
+    internal HashSet<int>? UnconfirmedNodes { get; set; }
 
     /// <summary>The smallest number that a member has reserved for the request.</summary>
-    internal int Reserved { get; set; }
+    internal int ReservedCount { get; set; }
 }

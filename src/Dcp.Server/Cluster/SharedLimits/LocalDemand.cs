@@ -10,11 +10,11 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
     private sealed record Entry(BudgetGate Gate, DemandMeter Meter);
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _reportedNames = new(StringComparer.Ordinal);
 
     internal void Report(BudgetLedger ledger)
     {
-        _seen.Clear();
+        _reportedNames.Clear();
         foreach (var database in registry.Databases)
         {
             if (registry.GetClusterShare(database) is { Total: > 0 } share)
@@ -48,13 +48,13 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                     ledger,
                     $"host {host.Name}",
                     host.ClusterLimit,
-                    host.Total,
+                    host.TotalLimit,
                     () => host.Pools,
                     SumDemand(host.Pools)
                 );
         }
 
-        foreach (var name in _entries.Keys.Except(_seen).ToList())
+        foreach (var name in _entries.Keys.Except(_reportedNames).ToList())
         {
             // A removed pool may still be closing its last servers.
             if (_entries[name].Gate.Budget.Count > 0)
@@ -69,18 +69,18 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
         string name,
         SharedLimit share,
         ConnectionLimit budget,
-        Func<IEnumerable<Pool>> owners,
+        Func<IEnumerable<Pool>> getPools,
         int demand
     )
     {
-        _seen.Add(name);
+        _reportedNames.Add(name);
         if (!_entries.TryGetValue(name, out var entry) || entry.Gate.Budget != budget)
         {
             // The old pool with this name still has servers. Until they are gone, the new one only has its guaranteed
             // part.
             if (entry is not null && entry.Gate.Budget.Count > 0)
                 return;
-            _entries[name] = entry = new Entry(new BudgetGate(budget, owners), new DemandMeter(clock));
+            _entries[name] = entry = new Entry(new BudgetGate(budget, getPools), new DemandMeter(clock));
         }
 
         ledger.Report(name, new BudgetLimits(share.Total, share.Guaranteed), entry.Meter.Add(demand), entry.Gate);

@@ -13,7 +13,7 @@ internal sealed class NodeRecord
     internal NodeKnowledge Knowledge { get; set; }
 
     /// <summary>The parts of its report that have arrived.</summary>
-    internal List<BudgetSync> Parts { get; } = [];
+    internal List<BudgetSync> ReportParts { get; } = [];
 
-    internal bool IsComplete => Parts.Count > 0 && Parts[^1].IsLast;
+    internal bool HasCompleteReport => ReportParts.Count > 0 && ReportParts[^1].IsLast;
 }

@@ -7,7 +7,7 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <param name="Port">The port that the check itself names.</param>
 internal sealed record HaproxyCheck(string Method, string Options, string? Port, bool IsTls)
 {
-    private static readonly HaproxyCheck s_connect = new("tcp", "", null, false);
+    private static readonly HaproxyCheck s_tcpCheck = new("tcp", "", null, false);
 
     internal static HaproxyCheck From(HaproxySection section, ImportNotes notes)
     {
@@ -27,43 +27,48 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
                 var (method, port) = HaproxyTcpCheck.Read(section, words, notes);
                 return new(method, words.ToString(), port, false);
             default:
-                return s_connect;
+                return s_tcpCheck;
         }
     }
 
     /// <summary>
     /// The check of a <c>healthcheck</c> section, whose <c>type</c> uses the same words as a backend's <c>option</c>.
     /// </summary>
-    internal static HaproxyCheck FromHealthcheck(string name, int referenceLine, HaproxySections all, ImportNotes notes)
+    internal static HaproxyCheck FromHealthcheck(
+        string name,
+        int referenceLine,
+        HaproxySections sections,
+        ImportNotes notes
+    )
     {
-        if (all.First("healthcheck", name) is not { } named)
+        if (sections.First("healthcheck", name) is not { } healthcheck)
         {
             notes.ReportIgnored(
                 referenceLine,
                 $"healthcheck {name}",
                 "no such section; the check only connects, so it cannot tell a standby from a primary"
             );
-            return s_connect;
+            return s_tcpCheck;
         }
 
-        HaproxySection plain = new(named.Kind, named.Name, named.Number, Defaults: null);
-        foreach (var line in named.Lines)
+        HaproxySection asBackend = new(healthcheck.Kind, healthcheck.Name, healthcheck.LineNumber, Defaults: null);
+        foreach (var line in healthcheck.Lines)
         {
             var translated =
                 line.Keyword == "type" ? new HaproxyLine(line.Number, ["option", .. line.Words.Skip(1)]) : line;
-            plain.Lines.Add(translated);
+            asBackend.Lines.Add(translated);
             if (translated != line && translated[1] is not ("httpchk" or "tcp-check" or "pgsql-check"))
                 notes.ReportIgnored(line, "only PostgreSQL and HTTP checks are supported; this check only connects");
             else if (translated.Keyword != "option")
                 HaproxyProxy.ReportLine(translated, isDefault: false, notes);
         }
-        return From(plain, notes);
+        return From(asBackend, notes);
     }
 
     /// <summary>The value of <c>check</c> for a server with these words.</summary>
     internal string Format(HaproxyServerOptions server)
     {
-        var port = (server.Port ?? Port) is { } number ? $":{number}" : "";
+        var port = (server.CheckPort ?? Port) is { } number ? $":{number}" : "";
         if (Method.StartsWith("http://", StringComparison.Ordinal))
             return $"{(server.CheckUsesTls ?? IsTls ? "https" : "http")}://{port}{Method[7..]}";
         return port.Length == 0 ? Method : $"{Method}://{port}";

@@ -8,7 +8,7 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// </summary>
 internal static class HaproxyFile
 {
-    private static readonly string[] s_kinds =
+    private static readonly string[] s_sectionKinds =
     [
         "global",
         "defaults",
@@ -39,7 +39,7 @@ internal static class HaproxyFile
         foreach (var line in text.AsSpan().EnumerateLines())
         {
             if (SplitWords(line) is { Count: > 0 } words && words[0] is not [';' or '.', ..])
-                return s_kinds.Contains(words[0]);
+                return s_sectionKinds.Contains(words[0]);
         }
         return false;
     }
@@ -51,17 +51,17 @@ internal static class HaproxyFile
     internal static HaproxySections Read(string text)
     {
         HaproxySections sections = new();
-        var number = 0;
+        var lineNumber = 0;
         foreach (var line in text.AsSpan().EnumerateLines())
         {
-            number++;
+            lineNumber++;
             var words = SplitWords(line);
             if (words.Count == 0)
                 continue;
-            if (s_kinds.Contains(words[0]))
-                sections.Add(BeginSection(words, number, sections));
+            if (s_sectionKinds.Contains(words[0]))
+                sections.Add(BeginSection(words, lineNumber, sections));
             else
-                sections.Last?.Lines.Add(new HaproxyLine(number, words));
+                sections.Last?.Lines.Add(new HaproxyLine(lineNumber, words));
         }
         return sections;
     }
@@ -70,15 +70,15 @@ internal static class HaproxyFile
     /// Begins a section. Its defaults are the ones that it names (<c>from</c>), or else the last ones before it. A
     /// section of defaults only has those that it names.
     /// </summary>
-    private static HaproxySection BeginSection(List<string> words, int number, HaproxySections before)
+    private static HaproxySection BeginSection(List<string> words, int lineNumber, HaproxySections earlierSections)
     {
-        var from = words.IndexOf("from");
-        var defaultsName = from > 0 && from + 1 < words.Count ? words[from + 1] : "";
+        var fromIndex = words.IndexOf("from");
+        var defaultsName = fromIndex > 0 && fromIndex + 1 < words.Count ? words[fromIndex + 1] : "";
         var defaults =
-            defaultsName.Length > 0 ? before.LastDefaults(defaultsName)
+            defaultsName.Length > 0 ? earlierSections.LastDefaults(defaultsName)
             : words[0] == "defaults" ? null
-            : before.LastDefaults();
-        return new HaproxySection(words[0], words.Count > 1 && from != 1 ? words[1] : "", number, defaults)
+            : earlierSections.LastDefaults();
+        return new HaproxySection(words[0], words.Count > 1 && fromIndex != 1 ? words[1] : "", lineNumber, defaults)
         {
             DefaultsName = defaultsName,
         };
@@ -89,7 +89,7 @@ internal static class HaproxyFile
         List<string> words = [];
         StringBuilder word = new();
         var quote = '\0';
-        var isWord = false;
+        var isInWord = false;
         for (var i = 0; i < line.Length; i++)
         {
             var c = line[i];
@@ -98,27 +98,27 @@ internal static class HaproxyFile
             if (c == '\\' && quote != '\'' && i + 1 < line.Length)
             {
                 word.Append(line[++i]);
-                isWord = true;
+                isInWord = true;
             }
             else if (c is '"' or '\'' && (quote == '\0' || quote == c))
             {
                 quote = quote == '\0' ? c : '\0';
-                isWord = true;
+                isInWord = true;
             }
             else if (quote == '\0' && char.IsWhiteSpace(c))
             {
-                if (isWord)
+                if (isInWord)
                     words.Add(word.ToString());
                 word.Clear();
-                isWord = false;
+                isInWord = false;
             }
             else
             {
                 word.Append(c);
-                isWord = true;
+                isInWord = true;
             }
         }
-        if (isWord)
+        if (isInWord)
             words.Add(word.ToString());
         return words;
     }

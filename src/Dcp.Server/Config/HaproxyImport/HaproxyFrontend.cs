@@ -7,14 +7,19 @@ namespace Dcp.Server.Config.HaproxyImport;
 internal static class HaproxyFrontend
 {
     /// <summary>False if the section is not for TCP, which is reported.</summary>
-    internal static bool TryWrite(HaproxySection section, HaproxySections all, StringBuilder output, ImportNotes notes)
+    internal static bool TryWrite(
+        HaproxySection section,
+        HaproxySections sections,
+        StringBuilder output,
+        ImportNotes notes
+    )
     {
         var title = $"{section.Kind} {section.Name}";
         if (section.Find("mode")?[1] == "http")
         {
             var isStatsPage = section.Lines.Exists(line => line.Keyword == "stats");
             notes.ReportIgnored(
-                section.Number,
+                section.LineNumber,
                 title,
                 isStatsPage
                     ? "use a [web] section, which also serves HAProxy's ;csv; users are not imported"
@@ -24,11 +29,11 @@ internal static class HaproxyFrontend
         }
 
         var name = section.Find("default_backend")?[1];
-        var backend = section.Kind == "listen" ? section : all.First("backend", name);
+        var backend = section.Kind == "listen" ? section : sections.First("backend", name);
         if (backend is null)
         {
             notes.ReportIgnored(
-                section.Number,
+                section.LineNumber,
                 title,
                 name is null ? "it has no default_backend" : $"there is no backend {name}"
             );
@@ -54,7 +59,7 @@ internal static class HaproxyFrontend
             || backend.Find("option", "srvtcpka") is not null;
         WriteSetting(output, "tcpka", keepsAlive ? "1" : "0");
         WriteSetting(output, "allbackups", backend.Find("option", "allbackups") is null ? null : "1");
-        HaproxyServers.Write(backend, all, output, notes);
+        HaproxyServers.Write(backend, sections, output, notes);
         return true;
     }
 
@@ -100,7 +105,7 @@ internal static class HaproxyFrontend
             for (var i = 2; i < line.Words.Count; i++)
             {
                 var word = line[i];
-                var shown = HaproxyKeywords.BindOptionHasValue(word)
+                var subject = HaproxyKeywords.BindOptionHasValue(word)
                     ? $"{word} {line[++i]} of bind"
                     : $"{word} of bind";
                 if (word == "accept-proxy")
@@ -108,13 +113,13 @@ internal static class HaproxyFrontend
                 else if (word is "name" or "v4v6" or "tfo" or "process" or "thread" or "shards")
                     notes.ReportUnneeded(
                         line.Number,
-                        shown,
+                        subject,
                         word == "v4v6" ? "* listens on IPv4 and IPv6" : "it does not affect clients"
                     );
                 else
                     notes.ReportIgnored(
                         line.Number,
-                        shown,
+                        subject,
                         word == "ssl" ? "TLS is passed through" : "dcp has no equivalent"
                     );
             }

@@ -23,7 +23,7 @@ internal static class HaproxyHttpCheck
     {
         var hasMethod = option.Words.Count > 3 || option[2] is "GET" or "HEAD" or "OPTIONS" or "POST";
         var (method, path) = hasMethod ? (option[2], option[3]) : ("OPTIONS", option[2]);
-        var methodAt = option.Number;
+        var methodLineNumber = option.Number;
         string? port = null;
         var isTls = false;
         if (option.Words.Count > 4)
@@ -56,7 +56,7 @@ internal static class HaproxyHttpCheck
                 if (line[i] == "uri")
                     path = line[i + 1];
                 else if (line[i] == "meth")
-                    (method, methodAt) = (line[i + 1], line.Number);
+                    (method, methodLineNumber) = (line[i + 1], line.Number);
                 else
                     notes.ReportIgnored(
                         line.Number,
@@ -66,7 +66,7 @@ internal static class HaproxyHttpCheck
             }
         }
         if (method != "GET")
-            notes.ReportIgnored(methodAt, $"method {method}", "checks always use GET");
+            notes.ReportIgnored(methodLineNumber, $"method {method}", "checks always use GET");
         return (GetPath(path), port, isTls);
     }
 

@@ -53,8 +53,8 @@ public static class HaproxyImporter
         ImportNotes notes = new(file, problems);
         HaproxyScript.Report(text, notes);
         HaproxyGlobal.Write(sections, output, notes);
-        var frontends = 0;
-        HashSet<string?> used =
+        var frontendCount = 0;
+        HashSet<string?> usedBackends =
         [
             .. sections
                 .Where(section => section.Kind == "frontend")
@@ -65,27 +65,27 @@ public static class HaproxyImporter
             var title = $"{section.Kind} {section.Name}".TrimEnd();
             if (section.DefaultsName.Length > 0 && section.Defaults is null)
                 notes.ReportIgnored(
-                    section.Number,
+                    section.LineNumber,
                     $"from {section.DefaultsName}",
                     $"no defaults section named {section.DefaultsName} precedes it"
                 );
             if (section.Kind is "frontend" or "listen")
-                frontends += HaproxyFrontend.TryWrite(section, sections, output, notes) ? 1 : 0;
+                frontendCount += HaproxyFrontend.TryWrite(section, sections, output, notes) ? 1 : 0;
             else if (section.Kind == "resolvers")
                 notes.ReportUnneeded(
-                    section.Number,
+                    section.LineNumber,
                     title,
                     "dcp uses the system resolver and refreshes names after dns_max_ttl"
                 );
-            else if (section.Kind == "backend" && !used.Contains(section.Name))
-                notes.ReportIgnored(section.Number, title, "no frontend uses it as default_backend");
+            else if (section.Kind == "backend" && !usedBackends.Contains(section.Name))
+                notes.ReportIgnored(section.LineNumber, title, "no frontend uses it as default_backend");
             else if (section.Kind is "traces" or "log-profile")
-                notes.ReportUnneeded(section.Number, title, "it configures HAProxy's own logging");
+                notes.ReportUnneeded(section.LineNumber, title, "it configures HAProxy's own logging");
             else if (section.Kind is not ("global" or "defaults" or "backend" or "healthcheck"))
-                notes.ReportIgnored(section.Number, title, "dcp has no such section");
+                notes.ReportIgnored(section.LineNumber, title, "dcp has no such section");
         }
 
-        if (frontends == 0)
+        if (frontendCount == 0)
             problems.Error(new Position(file, 0), "nothing to import: no frontend or listen section forwards TCP");
         var result = output.ToString();
         if (!problems.HasErrors)

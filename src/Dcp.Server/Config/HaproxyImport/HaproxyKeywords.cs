@@ -6,7 +6,7 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// </summary>
 internal static class HaproxyKeywords
 {
-    private static readonly HashSet<string> s_server =
+    private static readonly HashSet<string> s_serverOptions =
     [
         "addr",
         "agent-addr",
@@ -85,7 +85,7 @@ internal static class HaproxyKeywords
         "ws",
     ];
 
-    private static readonly HashSet<string> s_bind =
+    private static readonly HashSet<string> s_bindOptions =
     [
         "accept-netscaler-cip",
         "alpn",
@@ -145,7 +145,7 @@ internal static class HaproxyKeywords
     ];
 
     internal static bool ServerOptionHasValue(string word) =>
-        s_server.Contains(word) || word.StartsWith("set-proxy-v2-tlv-fmt", StringComparison.Ordinal);
+        s_serverOptions.Contains(word) || word.StartsWith("set-proxy-v2-tlv-fmt", StringComparison.Ordinal);
 
-    internal static bool BindOptionHasValue(string word) => s_bind.Contains(word);
+    internal static bool BindOptionHasValue(string word) => s_bindOptions.Contains(word);
 }

@@ -5,25 +5,25 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <summary>Reports conditions and environment variables in an haproxy.cfg, which are not evaluated.</summary>
 internal static class HaproxyScript
 {
-    private static readonly SearchValues<char> s_name = SearchValues.Create(
+    private static readonly SearchValues<char> s_nameChars = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
     );
 
     internal static void Report(string text, ImportNotes notes)
     {
-        var number = 0;
+        var lineNumber = 0;
         foreach (var line in text.AsSpan().EnumerateLines())
         {
-            number++;
+            lineNumber++;
             var trimmed = line.Trim();
             if (trimmed.StartsWith('.'))
                 notes.ReportIgnored(
-                    number,
+                    lineNumber,
                     trimmed.ToString(),
                     "conditions are not evaluated; all lines in the block are imported"
                 );
             else if (FindVariable(trimmed) is { } name)
-                notes.ReportIgnored(number, name, "variables are not expanded; use a literal value");
+                notes.ReportIgnored(lineNumber, name, "variables are not expanded; use a literal value");
         }
     }
 
@@ -42,7 +42,7 @@ internal static class HaproxyScript
             else if (quote == '"' && line[i] == '$')
             {
                 var name = line[(i + 1)..].TrimStart('{');
-                var end = name.IndexOfAnyExcept(s_name);
+                var end = name.IndexOfAnyExcept(s_nameChars);
                 return $"${name[..(end < 0 ? name.Length : end)]}";
             }
         }

@@ -2,7 +2,7 @@ namespace Dcp.Server.Config.HaproxyImport;
 
 /// <summary>A section of an haproxy.cfg.</summary>
 /// <param name="Defaults">The section with this one's defaults, or null.</param>
-internal sealed record HaproxySection(string Kind, string Name, int Number, HaproxySection? Defaults)
+internal sealed record HaproxySection(string Kind, string Name, int LineNumber, HaproxySection? Defaults)
 {
     internal List<HaproxyLine> Lines { get; } = [];
 

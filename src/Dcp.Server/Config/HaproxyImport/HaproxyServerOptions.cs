@@ -13,8 +13,8 @@ internal sealed class HaproxyServerOptions
     /// <summary>The check uses TLS or not; null if the check itself decides.</summary>
     internal bool? CheckUsesTls { get; set; }
 
-    /// <summary>The port of the check, if it is another one.</summary>
-    internal string? Port { get; set; }
+    /// <summary>The port of the check, if it differs from the server's.</summary>
+    internal string? CheckPort { get; set; }
 
     /// <summary>The healthcheck section that replaces the backend's check for this server.</summary>
     internal string? Healthcheck { get; set; }

@@ -17,14 +17,19 @@ internal static class HaproxyServers
     ];
 
     /// <summary>Words with a value that dcp has under the same name.</summary>
-    private static readonly string[] s_values = ["weight", "maxconn", "rise", "fall"];
+    private static readonly string[] s_valueOptions = ["weight", "maxconn", "rise", "fall"];
 
-    private static readonly string[] s_times = ["inter", "fastinter", "downinter", "slowstart", "agent-inter"];
+    private static readonly string[] s_timeOptions = ["inter", "fastinter", "downinter", "slowstart", "agent-inter"];
 
-    internal static void Write(HaproxySection backend, HaproxySections all, StringBuilder output, ImportNotes notes)
+    internal static void Write(
+        HaproxySection backend,
+        HaproxySections sections,
+        StringBuilder output,
+        ImportNotes notes
+    )
     {
         var defaultCheck = HaproxyCheck.From(backend, notes);
-        var limit = HaproxyFrontend.TranslateTime(backend.Find("timeout", "check")?[2]) is { } time
+        var timeoutOption = HaproxyFrontend.TranslateTime(backend.Find("timeout", "check")?[2]) is { } time
             ? $" check_timeout={time}"
             : "";
         List<HaproxyLine> defaults =
@@ -35,17 +40,17 @@ internal static class HaproxyServers
         foreach (var line in defaults)
             Translate(line, 1, defaultOptions, notes);
         // A server with its own check must not get the words of the backend's.
-        var areAllAlike =
+        var allUseBackendCheck =
             defaultOptions.Healthcheck is null && !backend.Lines.Exists(line => line.Words.Contains("healthcheck"));
-        defaultOptions.Text.Append(areAllAlike ? defaultCheck.Options : "").Append(limit);
+        defaultOptions.Text.Append(allUseBackendCheck ? defaultCheck.Options : "").Append(timeoutOption);
         if (defaultOptions.Text.ToString().Trim() is { Length: > 0 } words)
             output.Append("default_server = ").Append(words).Append('\n');
         foreach (var line in backend.Lines.Where(line => line.Keyword is "server" or "server-template"))
         {
-            var address = 2;
+            var addressIndex = 2;
             if (line.Keyword == "server-template")
             {
-                address = 3;
+                addressIndex = 3;
                 notes.ReportUnneeded(line.Number, $"{line[2]} of server-template", "each resolved address is a server");
             }
 
@@ -53,18 +58,18 @@ internal static class HaproxyServers
             {
                 IsChecked = defaultOptions.IsChecked,
                 CheckUsesTls = defaultOptions.CheckUsesTls,
-                Port = defaultOptions.Port,
+                CheckPort = defaultOptions.CheckPort,
                 Healthcheck = defaultOptions.Healthcheck,
             };
-            Translate(line, address + 1, serverOptions, notes);
-            if (GetRejectionReason(line[address]) is { } reason)
+            Translate(line, addressIndex + 1, serverOptions, notes);
+            if (GetRejectionReason(line[addressIndex]) is { } reason)
             {
-                notes.ReportIgnored(line.Number, $"{line.Keyword} {line[1]} {line[address]}", reason);
+                notes.ReportIgnored(line.Number, $"{line.Keyword} {line[1]} {line[addressIndex]}", reason);
                 continue;
             }
 
             var serverCheck = serverOptions.Healthcheck is { } name
-                ? HaproxyCheck.FromHealthcheck(name, line.Number, all, notes)
+                ? HaproxyCheck.FromHealthcheck(name, line.Number, sections, notes)
                 : defaultCheck;
             if (
                 serverOptions.IsChecked
@@ -77,13 +82,13 @@ internal static class HaproxyServers
                     $"check={serverCheck.Method} does not use TLS; https:// and query checks do"
                 );
             var check = serverOptions.IsChecked
-                ? $" check={serverCheck.Format(serverOptions)}{(areAllAlike ? "" : serverCheck.Options)}"
+                ? $" check={serverCheck.Format(serverOptions)}{(allUseBackendCheck ? "" : serverCheck.Options)}"
                 : "";
             output
                 .Append("server ")
                 .Append(line[1])
                 .Append(" = ")
-                .Append(HaproxyAddress.StripPrefix(line[address]))
+                .Append(HaproxyAddress.StripPrefix(line[addressIndex]))
                 .Append(check)
                 .Append(serverOptions.Text)
                 .Append('\n');
@@ -109,34 +114,34 @@ internal static class HaproxyServers
             : "a server address must be host:port or a path";
     }
 
-    private static void Translate(HaproxyLine line, int from, HaproxyServerOptions into, ImportNotes notes)
+    private static void Translate(HaproxyLine line, int startIndex, HaproxyServerOptions options, ImportNotes notes)
     {
-        for (var i = from; i < line.Words.Count; i++)
+        for (var i = startIndex; i < line.Words.Count; i++)
         {
             var word = line[i];
             if (word == "check")
-                into.IsChecked = true;
+                options.IsChecked = true;
             else if (word == "no-check")
-                into.IsChecked = false;
+                options.IsChecked = false;
             else if (s_flags.Contains(word))
-                into.Text.Append(' ').Append(word);
+                options.Text.Append(' ').Append(word);
             else if (word is "check-ssl" or "no-check-ssl")
-                into.CheckUsesTls = word == "check-ssl";
+                options.CheckUsesTls = word == "check-ssl";
             else if (word is "verify" or "ca-file" or "verifyhost" && !line.Words.Contains("ssl"))
                 ReportNoVerification(line.Number, $"{word} {line[++i]}", notes);
             else if (word is "no-backup" or "enabled" or "no-disabled" or "agent-check")
                 continue;
-            else if (s_values.Contains(word))
-                into.Text.Append(' ').Append(word).Append('=').Append(line[++i]);
-            else if (s_times.Contains(word))
-                into.Text.Append(' ').Append(word).Append('=').Append(HaproxyFrontend.TranslateTime(line[++i]));
+            else if (s_valueOptions.Contains(word))
+                options.Text.Append(' ').Append(word).Append('=').Append(line[++i]);
+            else if (s_timeOptions.Contains(word))
+                options.Text.Append(' ').Append(word).Append('=').Append(HaproxyFrontend.TranslateTime(line[++i]));
             else if (word == "port")
-                into.Port = line[++i];
+                options.CheckPort = line[++i];
             else if (word == "healthcheck")
-                into.Healthcheck = line[++i];
+                options.Healthcheck = line[++i];
             else if (word is "send-proxy-v2-ssl" or "send-proxy-v2-ssl-cn")
             {
-                into.Text.Append(" send-proxy-v2");
+                options.Text.Append(" send-proxy-v2");
                 notes.ReportIgnored(
                     line.Number,
                     $"{word[14..]} of {word}",
@@ -144,9 +149,9 @@ internal static class HaproxyServers
                 );
             }
             else if (word == "agent-port")
-                into.Text.Append(" agent_port=").Append(line[++i]);
+                options.Text.Append(" agent_port=").Append(line[++i]);
             else if (word == "on-marked-down" && line[i + 1] == "shutdown-sessions")
-                into.Text.Append(" on-marked-down=").Append(line[++i]);
+                options.Text.Append(" on-marked-down=").Append(line[++i]);
             else if (word is "init-addr" or "resolvers" or "resolve-prefer")
                 notes.ReportUnneeded(
                     line.Number,

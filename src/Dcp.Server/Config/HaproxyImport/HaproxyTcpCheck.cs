@@ -25,21 +25,21 @@ internal static class HaproxyTcpCheck
         List<HaproxyLine> steps = [.. lines.Where(line => line[1] is not ("connect" or "comment"))];
         if (steps.Count == 0)
             return ("tcp", port);
-        if (GetSentBytes(steps) is { } sent && TranslateSequence(sent, steps) is { } words)
+        if (GetSentBytes(steps) is { } sent && TranslateSequence(sent, steps) is { } check)
         {
-            notes.ReportUnneeded(steps[0].Number, "binary tcp-check sequence", $"check={words.Method} is equivalent");
-            options.Append(words.Options);
-            return (words.Method, port);
+            notes.ReportUnneeded(steps[0].Number, "binary tcp-check sequence", $"check={check.Method} is equivalent");
+            options.Append(check.Options);
+            return (check.Method, port);
         }
 
-        var missing = steps.Exists(line => line[1] == "expect")
+        var expectWarning = steps.Exists(line => line[1] == "expect")
             ? "; the expect rules are ignored, so a standby would pass as a primary"
             : "";
         notes.ReportIgnored(
             steps[0].Number,
             steps.Count == 1 ? steps[0].ToString() : $"the sequence of {steps.Count} tcp-check lines that begins here",
             "the check only connects; use check=pgsql to test logins or check=query to test the result of "
-                + $"check_query{missing}"
+                + $"check_query{expectWarning}"
         );
         return ("tcp", port);
     }
@@ -88,13 +88,13 @@ internal static class HaproxyTcpCheck
             at = end + 1;
         }
 
-        var user = names.IndexOf("user");
-        if (user < 0 || names.Count % 2 != 0 || user % 2 != 0)
+        var userIndex = names.IndexOf("user");
+        if (userIndex < 0 || names.Count % 2 != 0 || userIndex % 2 != 0)
             return null;
-        var options = $" check_user={Quote(names[user + 1])}";
-        var database = names.IndexOf("database");
-        if (database >= 0 && database % 2 == 0)
-            options += $" check_dbname={Quote(names[database + 1])}";
+        var options = $" check_user={Quote(names[userIndex + 1])}";
+        var databaseIndex = names.IndexOf("database");
+        if (databaseIndex >= 0 && databaseIndex % 2 == 0)
+            options += $" check_dbname={Quote(names[databaseIndex + 1])}";
         ReadOnlySpan<byte> rest = sent.AsSpan(Math.Min(at + 1, sent.Length));
         var expected = lines.FindLast(line => line[1] == "expect")?.Words[^1].ToUpperInvariant() ?? "";
         if (rest.IsEmpty)

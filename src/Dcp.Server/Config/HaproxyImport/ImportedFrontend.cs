@@ -34,7 +34,7 @@ internal sealed class ImportedFrontend
                 AddServer(entry);
         }
 
-        // A server's own words come before those for all.
+        // A server's own options take precedence over default_server.
         foreach (var entry in entries.Where(entry => entry.Name == "default_server"))
         {
             foreach (var (key, value) in FilterSupported(entry.Value))
@@ -50,7 +50,7 @@ internal sealed class ImportedFrontend
 
     internal int Line { get; }
 
-    /// <summary>Its translation.</summary>
+    /// <summary>The frontend's lines, translated to dcp's format.</summary>
     internal IReadOnlyList<IniEntry> Entries { get; }
 
     internal IReadOnlyList<BindAddress> Binds => _binds;
@@ -66,7 +66,7 @@ internal sealed class ImportedFrontend
     /// <summary>Words that entries do not have, each with the reason.</summary>
     internal IEnumerable<(string Option, string Reason)> Ignored => _ignored.Distinct();
 
-    /// <summary>All its clients are served like those of the other one.</summary>
+    /// <summary>Returns true if both frontends have the same servers and options.</summary>
     internal bool IsEquivalentTo(ImportedFrontend other) =>
         _servers.SequenceEqual(other._servers) && Keys.ToHashSet().SetEquals(other.Keys);
 
@@ -93,7 +93,7 @@ internal sealed class ImportedFrontend
         }
     }
 
-    /// <summary>The words that entries have too. Others are left out.</summary>
+    /// <summary>Returns the options that database entries support too, and records the rest as ignored.</summary>
     private IEnumerable<(string Key, string Value)> FilterSupported(string words)
     {
         foreach (var (word, value) in WordReader.Read(words, out _) ?? [])

@@ -55,11 +55,11 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
         error = $"{word} requires a CIDR prefix length or a netmask";
         if (
             !tokens.TryReadWord(out var mask, out _)
-            || !IPAddress.TryParse(mask, out var parsed)
-            || parsed.AddressFamily != address.AddressFamily
+            || !IPAddress.TryParse(mask, out var maskAddress)
+            || maskAddress.AddressFamily != address.AddressFamily
         )
             return null;
-        return FromMask(bytes, parsed.GetAddressBytes());
+        return FromMask(bytes, maskAddress.GetAddressBytes());
     }
 
     internal bool Contains(IPAddress address)

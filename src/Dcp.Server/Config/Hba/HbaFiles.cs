@@ -22,36 +22,39 @@ internal static class HbaFiles
 
         List<string> files = [];
         var maps = IdentMaps.Empty;
-        if (settings.AuthIdentFile is { Length: > 0 } identFile && Text("auth_ident_file", identFile) is { } ident)
+        if (settings.AuthIdentFile is { Length: > 0 } identFile && ReadText("auth_ident_file", identFile) is { } ident)
             maps = IdentMaps.Parse(ident, identFile, problems);
-        if (Text("auth_hba_file", file) is not { } text)
+        if (ReadText("auth_hba_file", file) is not { } text)
             return null;
-        var rules = HbaRules.Parse(text, file, maps, ReadNames, problems, List);
+        var rules = HbaRules.Parse(text, file, maps, ReadReferencedFile, problems, ListFolder);
         rules.Files = files;
         return rules;
 
-        string? Text(string setting, string path)
+        string? ReadText(string setting, string path)
         {
             files.Add(path);
             HashSet<int> invalidLines = [];
-            var read = TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error, invalidLines);
-            if (read is null)
+            var content = TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error, invalidLines);
+            if (content is null)
                 problems.Add(severity, positionOf(setting), $"{setting} {path}: {error}");
             if (invalidLines.Count == 0)
-                return read;
+                return content;
             foreach (var line in invalidLines)
-                problems.Fault(new Position(path, line), TextFile.NotUtf8);
-            return string.Join('\n', read!.Split('\n').Select((line, i) => invalidLines.Contains(i + 1) ? "" : line));
+                problems.Fault(new Position(path, line), TextFile.InvalidUtf8Message);
+            return string.Join(
+                '\n',
+                content!.Split('\n').Select((line, i) => invalidLines.Contains(i + 1) ? "" : line)
+            );
         }
 
-        string? ReadNames(string name)
+        string? ReadReferencedFile(string name)
         {
             files.Add(GetPath(name));
             return TextFile.Read(GetPath(name), TextFile.MaxConfigSize, out _, out _);
         }
 
         // The files that PostgreSQL would read, in its order.
-        IReadOnlyList<string>? List(string name)
+        IReadOnlyList<string>? ListFolder(string name)
         {
             files.Add(GetPath(name));
             try

@@ -23,7 +23,7 @@ internal static class HbaLine
             return null;
         if (HbaNames.Read(tokens, isDatabaseList: false, readFile, out error) is not { } users)
             return null;
-        var addresses = connection == HbaConnection.Local ? HbaAddress.All : HbaAddress.Read(tokens, out error);
+        var addresses = connection == HbaConnectionType.Local ? HbaAddress.All : HbaAddress.Read(tokens, out error);
         if (addresses is null)
             return null;
         tokens.TryReadWord(out var word, out _);
@@ -49,13 +49,13 @@ internal static class HbaLine
             : null;
     }
 
-    private static HbaConnection? ParseConnection(string type) =>
+    private static HbaConnectionType? ParseConnection(string type) =>
         type switch
         {
-            "local" => HbaConnection.Local,
-            "host" or "hostnogssenc" => HbaConnection.Host,
-            "hostssl" => HbaConnection.HostSsl,
-            "hostnossl" => HbaConnection.HostNoSsl,
+            "local" => HbaConnectionType.Local,
+            "host" or "hostnogssenc" => HbaConnectionType.Host,
+            "hostssl" => HbaConnectionType.HostSsl,
+            "hostnossl" => HbaConnectionType.HostNoSsl,
             _ => null,
         };
 
@@ -75,14 +75,14 @@ internal static class HbaLine
             _ => null,
         };
 
-    private static string ValidateMethod(HbaMethod method, HbaConnection connection) =>
+    private static string ValidateMethod(HbaMethod method, HbaConnectionType connection) =>
         method switch
         {
-            HbaMethod.Peer when connection != HbaConnection.Local =>
+            HbaMethod.Peer when connection != HbaConnectionType.Local =>
                 "peer authentication is only supported on local sockets",
-            HbaMethod.Cert when connection is HbaConnection.Local or HbaConnection.HostNoSsl =>
+            HbaMethod.Cert when connection is HbaConnectionType.Local or HbaConnectionType.HostNoSsl =>
                 "cert authentication requires a TLS connection",
-            HbaMethod.Gss when connection == HbaConnection.Local =>
+            HbaMethod.Gss when connection == HbaConnectionType.Local =>
                 "gss authentication is not supported on local sockets",
             _ => "",
         };

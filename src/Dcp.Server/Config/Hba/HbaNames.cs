@@ -42,7 +42,7 @@ internal sealed class HbaNames
     /// <summary>The list contains the client's database.</summary>
     internal bool MatchesDatabase(in HbaClient client)
     {
-        if (client.Replication)
+        if (client.IsReplication)
             return _matchesReplication;
         return Matches(client.Database) || (_matchesSameUser && client.Database == client.User);
     }

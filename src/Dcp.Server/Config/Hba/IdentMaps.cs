@@ -28,14 +28,14 @@ public sealed class IdentMaps
             var error = "expected exactly three fields: map name, system user and database user";
             if (
                 tokens.TryReadWord(out var name, out _)
-                && tokens.TryReadWord(out var system, out _)
+                && tokens.TryReadWord(out var systemName, out _)
                 && tokens.TryReadWord(out var user, out var quoted)
                 && tokens.AtEnd
                 && !tokens.HasUnclosedQuote
             )
             {
-                if (IdentPair.Read(system, user, quoted, out error) is { } pair)
-                    maps.Get(name).Add(pair);
+                if (IdentPair.Read(systemName, user, quoted, out error) is { } pair)
+                    maps.GetOrAdd(name).Add(pair);
             }
 
             if (error.Length > 0)
@@ -45,7 +45,7 @@ public sealed class IdentMaps
         return maps;
     }
 
-    private IdentMap Get(string name)
+    private IdentMap GetOrAdd(string name)
     {
         if (_maps.TryGetValue(name, out var map))
             return map;

@@ -11,7 +11,7 @@ internal sealed class LocalNetworks(TimeProvider clock)
 {
     private static readonly TimeSpan s_cacheDuration = TimeSpan.FromSeconds(1);
 
-    private CachedAddresses? _last;
+    private CachedAddresses? _cache;
 
     internal static LocalNetworks Shared { get; } = new(TimeProvider.System);
 
@@ -31,7 +31,7 @@ internal sealed class LocalNetworks(TimeProvider clock)
 
     private List<(IPAddress Address, int Bits)> Read()
     {
-        if (Volatile.Read(ref _last) is { } last && clock.GetElapsedTime(last.At) < s_cacheDuration)
+        if (Volatile.Read(ref _cache) is { } last && clock.GetElapsedTime(last.At) < s_cacheDuration)
             return last.Addresses;
         List<(IPAddress, int)> addresses = [];
         foreach (var network in NetworkInterface.GetAllNetworkInterfaces())
@@ -40,7 +40,7 @@ internal sealed class LocalNetworks(TimeProvider clock)
                 addresses.Add((local.Address, local.PrefixLength));
         }
 
-        Volatile.Write(ref _last, new CachedAddresses(clock.GetTimestamp(), addresses));
+        Volatile.Write(ref _cache, new CachedAddresses(clock.GetTimestamp(), addresses));
         return addresses;
     }
 

@@ -5,8 +5,8 @@ namespace Dcp.Server.Config.Ini;
 /// <summary>
 /// Reads ini files in PgBouncer's dialect: sections that may be repeated, comments on lines of their own, <c>name =
 /// value</c> to the end of the line, names in double quotes if needed, and <c>%include FILE</c> (relative to the
-/// working directory; the present section continues in both directions). Every invalid line is reported, and reading
-/// continues.
+/// working directory; the current section carries into the included file and back out of it). Every invalid line is
+/// reported, and reading continues.
 /// </summary>
 /// <param name="problems">Receives the problems.</param>
 /// <param name="validateSection">Returns the reason why a section cannot be used, or null. Its lines are then
@@ -23,7 +23,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     internal const string Blanks = " \t\r\f\v";
 
     private const string NamePunctuation = "_.-*";
-    private const string Include = "%include";
+    private const string IncludeDirective = "%include";
 
     private static readonly SearchValues<char> NameChars = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789" + NamePunctuation
@@ -73,8 +73,11 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         if (text is null)
         {
             // A missing include is reported at the line that names it, and a problem within it at its own line.
-            var atInclude = includedAt is not null && at.Line == 0;
-            problems.Error(atInclude ? includedAt!.Value : at, atInclude ? $"%include {path}: {error}" : error);
+            var reportsAtInclude = includedAt is not null && at.Line == 0;
+            problems.Error(
+                reportsAtInclude ? includedAt!.Value : at,
+                reportsAtInclude ? $"%include {path}: {error}" : error
+            );
             return;
         }
         _bytesLeft -= text.Length;
@@ -121,7 +124,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             if (line[0] is ';' or '#')
                 problems.Warning(at, "this comment contains invalid UTF-8");
             else if (_section is Config.Sections.Databases && line[0] is not ('[' or '%'))
-                problems.Fault(at, TextFile.NotUtf8);
+                problems.Fault(at, TextFile.InvalidUtf8Message);
             else
                 problems.Error(at, "not a text file: invalid UTF-8");
             return;
@@ -153,11 +156,11 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     private void ReadSetting(ReadOnlySpan<char> line, Position at)
     {
         if (
-            line.StartsWith(Include, StringComparison.Ordinal)
-            && (line.Length == Include.Length || line[Include.Length] is ' ' or '\t')
+            line.StartsWith(IncludeDirective, StringComparison.Ordinal)
+            && (line.Length == IncludeDirective.Length || line[IncludeDirective.Length] is ' ' or '\t')
         )
         {
-            ReadInclude(line[Include.Length..].Trim(Blanks).ToString(), at);
+            ReadInclude(line[IncludeDirective.Length..].Trim(Blanks).ToString(), at);
             return;
         }
         if (_skipSection)
@@ -180,7 +183,12 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         if (path.Length == 0)
             problems.Error(at, "%include requires a file name");
         else
-            ReadFile(FallbackDirectory is { } other && !Path.Exists(path) ? Path.Combine(other, path) : path, at);
+            ReadFile(
+                FallbackDirectory is { } fallbackDirectory && !Path.Exists(path)
+                    ? Path.Combine(fallbackDirectory, path)
+                    : path,
+                at
+            );
     }
 
     /// <summary>
@@ -203,11 +211,11 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         }
 
         line = line.TrimStart(Blanks);
-        if (allowTwoWords && !quoted && !line.IsEmpty && line.IndexOfAnyExcept(NameChars) is var second and > 0)
+        if (allowTwoWords && !quoted && !line.IsEmpty && line.IndexOfAnyExcept(NameChars) is var secondWordEnd and > 0)
         {
             // A name of two words, such as "node ha1 = ...".
-            name = $"{name} {line[..second]}";
-            line = line[second..].TrimStart(Blanks);
+            name = $"{name} {line[..secondWordEnd]}";
+            line = line[secondWordEnd..].TrimStart(Blanks);
         }
         if (line.IsEmpty || line[0] != '=')
             return $"expected name = value; double-quote names with characters other than letters, digits and {NamePunctuation}";

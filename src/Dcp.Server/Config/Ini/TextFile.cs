@@ -13,7 +13,7 @@ internal static class TextFile
     public const int MaxUserListSize = 64 << 20;
 
     /// <summary>The problem of a single line, not of the file.</summary>
-    public const string NotUtf8 = "line ignored: invalid UTF-8";
+    public const string InvalidUtf8Message = "line ignored: invalid UTF-8";
 
     /// <summary>Time limit for the writer of a pipe.</summary>
     private static readonly TimeSpan s_pipeTimeout = TimeSpan.FromSeconds(5);
@@ -63,10 +63,10 @@ internal static class TextFile
             error = "the file is UTF-16; save it as UTF-8";
             return null;
         }
-        var zero = bytes.IndexOf((byte)0);
-        if (zero >= 0)
+        var nulIndex = bytes.IndexOf((byte)0);
+        if (nulIndex >= 0)
         {
-            at = new Position(path, GetLineNumber(bytes, zero));
+            at = new Position(path, GetLineNumber(bytes, nulIndex));
             error = "not a text file: it contains a NUL byte";
             return null;
         }

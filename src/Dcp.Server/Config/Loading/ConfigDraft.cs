@@ -15,11 +15,11 @@ internal sealed class ConfigDraft
     private const string RemovedNode = "none";
 
     private readonly string _file;
-    private readonly Dictionary<string, Position> _settings = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Position> _settingPositions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DatabaseConfig> _databases = new(StringComparer.Ordinal);
     private readonly Dictionary<string, UserConfig> _users = new(StringComparer.Ordinal);
     private readonly Dictionary<int, PeerConfig> _peers = [];
-    private readonly List<IniEntry> _cluster = [];
+    private readonly List<IniEntry> _clusterEntries = [];
     private WebDraft? _web;
     private MetricsDraft? _metrics;
     private readonly Dictionary<string, FrontendDraft> _frontends = new(StringComparer.Ordinal);
@@ -36,14 +36,14 @@ internal sealed class ConfigDraft
     public PoolerSettings Pooler { get; private set; }
 
     /// <summary>The settings that were written, with the position of the last one.</summary>
-    public IReadOnlyDictionary<string, Position> SettingPositions => _settings;
+    public IReadOnlyDictionary<string, Position> SettingPositions => _settingPositions;
 
     public Position WholeFile => new(_file, 0);
 
     /// <summary>The position of a setting, or of the file as a whole.</summary>
-    public Position GetPosition(string setting) => _settings.GetValueOrDefault(setting, WholeFile);
+    public Position GetPosition(string setting) => _settingPositions.GetValueOrDefault(setting, WholeFile);
 
-    /// <summary>Begins a section. Even without entries the section counts, so that missing ones are reported.</summary>
+    /// <summary>Begins a section. An empty section counts too, so that its missing settings are reported.</summary>
     public void BeginSection(string section, Position at)
     {
         if (section == Sections.Web)
@@ -74,7 +74,7 @@ internal sealed class ConfigDraft
                 break;
             case Sections.Cluster:
                 // 'dcp cluster' reads these entries. The pooler itself only needs the names of the nodes.
-                _cluster.Add(entry);
+                _clusterEntries.Add(entry);
                 break;
             case Sections.Web:
                 _web!.Add(entry);
@@ -111,15 +111,15 @@ internal sealed class ConfigDraft
             Frontends = [.. _frontends.Values.Select(frontend => frontend.Build())],
             Web = _web?.Build(),
             Metrics = _metrics?.Build(),
-            ClusterEntries = _cluster,
+            ClusterEntries = _clusterEntries,
             ClusterNodes =
             [
-                .. _cluster
+                .. _clusterEntries
                     .Where(entry => entry.Name.StartsWith(NodePrefix, StringComparison.Ordinal))
                     .Select(entry => entry.Value == RemovedNode ? "" : entry.Name[NodePrefix.Length..].Trim()),
             ],
             Secrets = secrets,
-            SettingPositions = _settings,
+            SettingPositions = _settingPositions,
             Files = files,
         };
     }
@@ -135,9 +135,9 @@ internal sealed class ConfigDraft
             Problems.Error(entry.At, setting.DescribeInvalidValue(entry.Value));
         else
             Pooler = changed;
-        if (_settings.TryGetValue(setting.Name, out var before))
-            Problems.Note(entry.At, $"{setting.Name} is already set at {before}; the last value applies");
-        _settings[setting.Name] = entry.At;
+        if (_settingPositions.TryGetValue(setting.Name, out var previousPosition))
+            Problems.Note(entry.At, $"{setting.Name} is already set at {previousPosition}; the last value applies");
+        _settingPositions[setting.Name] = entry.At;
     }
 
     private void AddDatabase(IniEntry entry)
@@ -161,11 +161,11 @@ internal sealed class ConfigDraft
             is not { } database
         )
             return;
-        var hosts = database.Host is null ? 1 : HostsKind.Split(database.Host).Count();
-        if (database.Ports.Count > 1 && database.Ports.Count != hosts)
+        var hostCount = database.Host is null ? 1 : HostsKind.Split(database.Host).Count();
+        if (database.Ports.Count > 1 && database.Ports.Count != hostCount)
             Problems.Error(
                 entry.At,
-                $"database \"{entry.Name}\": {database.Ports.Count} ports for {hosts} hosts; specify one port, or one "
+                $"database \"{entry.Name}\": {database.Ports.Count} ports for {hostCount} hosts; specify one port, or one "
                     + "per host"
             );
         else
@@ -202,13 +202,16 @@ internal sealed class ConfigDraft
         Dictionary<TName, TModel> models,
         TName name,
         TModel model,
-        Func<TModel, Position> at,
+        Func<TModel, Position> getPosition,
         string entryKind
     )
         where TName : notnull
     {
-        if (models.TryGetValue(name, out var before))
-            Problems.Note(at(model), $"{entryKind} is already defined at {at(before)}; the last entry applies");
+        if (models.TryGetValue(name, out var existing))
+            Problems.Note(
+                getPosition(model),
+                $"{entryKind} is already defined at {getPosition(existing)}; the last entry applies"
+            );
         models[name] = model;
     }
 
@@ -220,14 +223,14 @@ internal sealed class ConfigDraft
         var failed = error is not null;
         if (error is not null)
             Problems.Error(entry.At, $"\"{entry.Name}\": {error}");
-        foreach (var (written, value) in pairs)
+        foreach (var (keyName, value) in pairs)
         {
             if (value is ['"', _, .., '"'] && !entry.Value.Contains($"'{value}'", StringComparison.Ordinal))
                 Problems.Warning(
                     entry.At,
-                    $"\"{entry.Name}\": the double quotes become part of the {written}; use single quotes instead"
+                    $"\"{entry.Name}\": the double quotes become part of the {keyName}; use single quotes instead"
                 );
-            var key = keys.FirstOrDefault(k => written == k.Name || written == k.Alias);
+            var key = keys.FirstOrDefault(k => keyName == k.Name || keyName == k.Alias);
             if (key?.Apply(model, value) is { } changed)
             {
                 model = changed;
@@ -237,7 +240,7 @@ internal sealed class ConfigDraft
                 failed = true;
                 Problems.Error(
                     entry.At,
-                    $"\"{entry.Name}\": {(key is null ? DescribeUnknown(written, keys, pairs) : key.DescribeInvalidValue(value))}"
+                    $"\"{entry.Name}\": {(key is null ? DescribeUnknown(keyName, keys, pairs) : key.DescribeInvalidValue(value))}"
                 );
             }
         }
@@ -245,17 +248,17 @@ internal sealed class ConfigDraft
     }
 
     private static string DescribeUnknown<TModel>(
-        string written,
+        string keyName,
         IReadOnlyList<Key<TModel>> keys,
         List<KeyValuePair<string, string>> pairs
     )
         where TModel : class
     {
-        if (MisplacedNames.FindForKey(written) is { } setting)
-            return $"unknown key \"{written}\"; set {setting} in [pgbouncer]";
+        if (MisplacedNames.FindForKey(keyName) is { } setting)
+            return $"unknown key \"{keyName}\"; set {setting} in [pgbouncer]";
         var names = keys.Select(k => k.Name);
         var containsSecret = pairs.Exists(pair => NameSuggester.IsSecretKey(pair.Key));
-        return NameSuggester.DescribeUnknownWithList("key", written, names, containsSecret);
+        return NameSuggester.DescribeUnknownWithList("key", keyName, names, containsSecret);
     }
 
     private DatabaseConfig WithTargets(DatabaseConfig database)

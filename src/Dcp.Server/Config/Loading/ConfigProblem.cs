@@ -17,7 +17,7 @@ public sealed record ConfigProblem(ProblemSeverity Severity, string File, int Li
             _ => "note",
         };
 
-    /// <summary>The problem as reported if nothing may be missing.</summary>
+    /// <summary>The problem in strict mode, where a fault is an error.</summary>
     internal ConfigProblem AsStrict =>
         Severity == ProblemSeverity.Fault ? this with { Severity = ProblemSeverity.Error } : this;
 }

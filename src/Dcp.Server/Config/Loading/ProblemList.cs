@@ -10,7 +10,7 @@ public sealed class ProblemList
     public const int MaxProblems = 1_000;
 
     private readonly List<ConfigProblem> _problems = [];
-    private int _dropped;
+    private int _droppedCount;
     private bool _isStrict;
     private bool _hasFaults;
 
@@ -34,7 +34,7 @@ public sealed class ProblemList
         if (_problems.Count < MaxProblems)
             _problems.Add(problem);
         else
-            _dropped++;
+            _droppedCount++;
     }
 
     /// <summary>Changes all faults to errors, including later ones.</summary>
@@ -57,8 +57,8 @@ public sealed class ProblemList
             order.TryAdd(file, order.Count);
         List<ConfigProblem> sorted = [.. _problems.OrderBy(p => order[p.File]).ThenBy(p => p.Line)];
         var severity = HasErrors ? ProblemSeverity.Error : ProblemSeverity.Warning;
-        if (_dropped > 0)
-            sorted.Add(new ConfigProblem(severity, sorted[0].File, 0, $"{_dropped} more problems are not listed"));
+        if (_droppedCount > 0)
+            sorted.Add(new ConfigProblem(severity, sorted[0].File, 0, $"{_droppedCount} more problems are not listed"));
         return sorted;
     }
 }

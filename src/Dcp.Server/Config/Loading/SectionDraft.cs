@@ -6,13 +6,13 @@ namespace Dcp.Server.Config;
 /// <summary>The settings of a section while it is read.</summary>
 /// <param name="title">The section in messages.</param>
 /// <param name="model">The section with its defaults.</param>
-/// <param name="allowed">All names that the section may have, for messages.</param>
+/// <param name="allowedNames">All names that the section may have, for messages.</param>
 /// <param name="repeatableKey">The key that may come several times; null for none.</param>
 internal sealed class SectionDraft<TModel>(
     string title,
     TModel model,
     IReadOnlyList<Key<TModel>> keys,
-    IEnumerable<string> allowed,
+    IEnumerable<string> allowedNames,
     ProblemList problems,
     string? repeatableKey = null
 )
@@ -31,7 +31,7 @@ internal sealed class SectionDraft<TModel>(
         {
             problems.Error(
                 entry.At,
-                $"{title}: {NameSuggester.DescribeUnknownWithList("setting", name, allowed, containsSecret: false)}"
+                $"{title}: {NameSuggester.DescribeUnknownWithList("setting", name, allowedNames, containsSecret: false)}"
             );
             return;
         }

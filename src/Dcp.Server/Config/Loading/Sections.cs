@@ -13,9 +13,9 @@ internal static class Sections
     public const string Web = "web";
     public const string Metrics = "metrics";
 
-    private static readonly string[] Known = [Pooler, Databases, Users, Peers, Cluster, Web, Metrics];
-    private static readonly string Allowed =
-        $"valid sections are {string.Join(", ", Known.Select(name => $"[{name}]"))} and [frontend NAME]";
+    private static readonly string[] KnownNames = [Pooler, Databases, Users, Peers, Cluster, Web, Metrics];
+    private static readonly string ValidSectionsHint =
+        $"valid sections are {string.Join(", ", KnownNames.Select(name => $"[{name}]"))} and [frontend NAME]";
 
     /// <summary>
     /// The section has named items: <c>node ha1 = …</c>, <c>server pgb1 = …</c>, <c>user anna = …</c>.
@@ -29,16 +29,16 @@ internal static class Sections
     /// <summary>The reason why a section cannot be used; null if it can.</summary>
     public static string? Validate(string name)
     {
-        if (Known.Contains(name))
+        if (KnownNames.Contains(name))
             return null;
-        var shown = SettingsTable.Truncate(name);
+        var truncatedName = SettingsTable.Truncate(name);
         if (IsFrontend(name))
             return
                 FrontendName(name).All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or ':')
                 && FrontendName(name).Length is > 0 and <= 64
                 ? null
-                : $"section [{shown}]: a frontend needs a name of up to 64 letters, digits and _-.:, "
+                : $"section [{truncatedName}]: a frontend needs a name of up to 64 letters, digits and _-.:, "
                     + "as in [frontend pgsql_in]";
-        return $"unknown section [{shown}]{NameSuggester.FormatSuggestion(name, Known)}; {Allowed}";
+        return $"unknown section [{truncatedName}]{NameSuggester.FormatSuggestion(name, KnownNames)}; {ValidSectionsHint}";
     }
 }

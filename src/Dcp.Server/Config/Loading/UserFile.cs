@@ -4,7 +4,7 @@ namespace Dcp.Server.Config;
 internal static class UserFile
 {
     /// <summary>The characters that a user's name may have to be part of a file's name.</summary>
-    internal const string Allowed = "up to 63 ASCII letters, digits, _, - and ., with no leading - or .";
+    internal const string AllowedUserNames = "up to 63 ASCII letters, digits, _, - and ., with no leading - or .";
 
     private const string Placeholder = "%u";
 

@@ -3,9 +3,9 @@ using System.Text;
 namespace Dcp.Server.Config;
 
 /// <summary>
-/// A program with its arguments, as it is written: blanks part words, double quotes keep them together (two stand for
-/// one). No shell reads it. <c>%h</c>, <c>%p</c>, <c>%d</c> and <c>%u</c> stand for host, port, database and user, and
-/// <c>%%</c> for a percent sign.
+/// A program with its arguments, as written: blanks separate words, and double quotes group them (a doubled quote is a
+/// literal one). No shell reads it. <c>%h</c>, <c>%p</c>, <c>%d</c> and <c>%u</c> stand for host, port, database and
+/// user, and <c>%%</c> for a percent sign.
 /// </summary>
 internal static class CommandTemplate
 {
@@ -15,7 +15,9 @@ internal static class CommandTemplate
     /// </summary>
     internal const string AllowedInUser = "ASCII letters, digits, _, -, . and @, with no leading -";
 
-    /// <summary>Null: there is no word, a quote is not closed, or a mark is unknown.</summary>
+    /// <summary>
+    /// Splits the command into words. Null if it is empty, or has an unclosed quote or an unknown placeholder.
+    /// </summary>
     internal static List<string>? Split(string text)
     {
         List<string> words = [];
@@ -54,7 +56,7 @@ internal static class CommandTemplate
         return inQuotes || words.Count == 0 || !words.TrueForAll(HasValidPlaceholders) ? null : words;
     }
 
-    /// <summary>The words with what the marks stand for; null: the user's name may not be part of it.</summary>
+    /// <summary>Returns the words with their placeholders expanded; null if %u would insert an unsafe name.</summary>
     internal static List<string>? Expand(string command, Target target, string database, string user)
     {
         List<string> expanded = [];

@@ -12,7 +12,7 @@ public sealed record DatabaseConfig
     public Position At { get; init; }
 
     /// <summary>The entry was made from the fallback entry, for a name without an entry of its own.</summary>
-    public bool IsAuto { get; init; }
+    public bool IsAutoCreated { get; init; }
 
     /// <summary>The settings for this database's pools and clients.</summary>
     public EntryOverrides Overrides { get; init; } = EntryOverrides.None;
@@ -55,7 +55,7 @@ public sealed record DatabaseConfig
     public int AutoPoolCores { get; init; }
 
     /// <summary>
-    /// The statement of a client that disconnects is always or never canceled. Null cancels it if other clients wait
+    /// Whether to cancel the statement of a client that disconnects. If null, it is canceled only if other clients wait
     /// and it commits nothing.
     /// </summary>
     public bool? CancelsAbandoned { get; init; }
@@ -67,10 +67,10 @@ public sealed record DatabaseConfig
     public NameList HarmlessFunctions { get; init; } = NameList.Empty;
 
     /// <summary>Other entries for certain applications that ask for this one.</summary>
-    public ApplicationEntries ByApplication { get; init; } = ApplicationEntries.None;
+    public ApplicationRoutes ApplicationRoutes { get; init; } = ApplicationRoutes.None;
 
     /// <summary>Addresses where clients get this entry if they ask for its database.</summary>
-    public IReadOnlyList<BindAddress> Listen { get; init; } = [];
+    public IReadOnlyList<BindAddress> ListenAddresses { get; init; } = [];
 
     /// <summary>The way in which the database learns the names of clients.</summary>
     public IdentityConfig Identity { get; init; } = IdentityConfig.None;
@@ -85,7 +85,7 @@ public sealed record DatabaseConfig
 
     /// <summary>The startup parameter <c>options</c> of a server; null for none.</summary>
     public string? StartupOptions =>
-        Cluster is null ? Options : $"--{VirtualCluster.Option}={Cluster} {Options}".TrimEnd();
+        VirtualClusterName is null ? Options : $"--{VirtualCluster.Option}={VirtualClusterName} {Options}".TrimEnd();
 
     public BalanceChoice LoadBalanceHosts { get; init; } = BalanceChoice.RoundRobin;
 
@@ -118,12 +118,12 @@ public sealed record DatabaseConfig
     public NameList VirtualClusters { get; init; } = NameList.Empty;
 
     /// <summary>The virtual cluster that servers ask for; null for none.</summary>
-    public string? Cluster { get; init; }
+    public string? VirtualClusterName { get; init; }
 
     /// <summary>The locality of dcp, so that nearer hosts are preferred; null if all are equal.</summary>
     public Locality? Locality { get; init; }
 
-    /// <summary>The cluster's list of nodes adds further hosts.</summary>
+    /// <summary>Whether to discover further hosts from CockroachDB's list of nodes.</summary>
     public bool DiscoversNodes { get; init; }
 
     /// <summary>Time between two queries for the cluster's list.</summary>
@@ -151,7 +151,7 @@ public sealed record DatabaseConfig
     public string? ApplicationName { get; init; }
 
     /// <summary>The fallback entry applied to a database without an entry of its own.</summary>
-    public DatabaseConfig ForDatabase(string name) => this with { Name = name, IsAuto = true };
+    public DatabaseConfig ForDatabase(string name) => this with { Name = name, IsAutoCreated = true };
 
     /// <summary>
     /// Servers that were opened with <paramref name="other"/> may stay in use with this entry. False after a change of

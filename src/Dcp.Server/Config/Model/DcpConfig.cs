@@ -26,7 +26,7 @@ public sealed record DcpConfig
     internal IEnumerable<DatabaseConfig> Entries =>
         Databases.Values.Concat(SuffixEntries).Concat(Fallback is null ? [] : [Fallback]);
 
-    /// <summary>The addresses that entries of [databases] have of their own.</summary>
+    /// <summary>The dedicated listen addresses of [databases] entries.</summary>
     public IReadOnlyDictionary<BindAddress, EntryAddress> Addresses { get; init; } =
         new Dictionary<BindAddress, EntryAddress>();
 
@@ -79,7 +79,7 @@ public sealed record DcpConfig
     public required IReadOnlyList<string> Files { get; init; }
 
     /// <summary>
-    /// The entry of a database, or one made from an entry for many (a new object each time, so keep it). Null if
+    /// The entry of a database, or one made from a wildcard entry (a new object each time, so keep it). Null if
     /// neither exists, and for the console, which has no entry.
     /// </summary>
     public DatabaseConfig? FindDatabase(string name)
@@ -89,7 +89,7 @@ public sealed record DcpConfig
         return name == ConsoleDatabase ? null : VirtualCluster.Find(this, name) ?? FindByWildcard(name);
     }
 
-    /// <summary>The entry of a database, made from one for many databases. Null if none stands for it.</summary>
+    /// <summary>Creates a database's entry from the first matching wildcard entry. Null if none matches.</summary>
     internal DatabaseConfig? FindByWildcard(string name)
     {
         foreach (var wildcard in SuffixEntries)

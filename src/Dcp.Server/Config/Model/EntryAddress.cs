@@ -1,15 +1,15 @@
 namespace Dcp.Server.Config;
 
 /// <summary>
-/// An address that some entries of [databases] have as their own (<c>listen</c>). A client gets one of them there if it
-/// asks for the entry by its name, or by that of its database.
+/// A dedicated listen address of one or more [databases] entries (<c>listen</c>). A client selects one of these entries
+/// by the entry's name or its dbname.
 /// </summary>
 public sealed class EntryAddress
 {
-    private readonly Dictionary<string, string> _entries = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _entryByName = new(StringComparer.Ordinal);
     private readonly List<DatabaseConfig> _owners = [];
     private readonly List<string> _wildcards = [];
-    private bool _hasClusters;
+    private bool _hasVirtualClusters;
 
     private EntryAddress(BindAddress address) => Address = address;
 
@@ -19,7 +19,7 @@ public sealed class EntryAddress
     public IReadOnlyList<DatabaseConfig> Owners => _owners;
 
     /// <summary>The names that clients may ask for, each with its entry. <c>*</c> stands for all others.</summary>
-    public IReadOnlyDictionary<string, string> Names => _entries;
+    public IReadOnlyDictionary<string, string> Names => _entryByName;
 
     /// <summary>Its entries, for messages.</summary>
     public string Title =>
@@ -36,13 +36,13 @@ public sealed class EntryAddress
         OrderedDictionary<BindAddress, EntryAddress> all = new();
         foreach (var entry in entries)
         {
-            foreach (var bind in entry.Listen.Distinct())
+            foreach (var bind in entry.ListenAddresses.Distinct())
             {
                 if (!all.TryGetValue(bind, out var address))
                     all.Add(bind, address = new EntryAddress(bind));
                 address._owners.Add(entry);
-                address._hasClusters |= entry.VirtualClusters.Names.Count > 0;
-                address._entries.Add(entry.Name, entry.Name);
+                address._hasVirtualClusters |= entry.VirtualClusters.Names.Count > 0;
+                address._entryByName.Add(entry.Name, entry.Name);
                 if (WildcardEntry.IsWildcard(entry.Name))
                     address._wildcards.Add(entry.Name);
             }
@@ -56,11 +56,11 @@ public sealed class EntryAddress
     /// <summary>The name of the entry that a client gets; null if it asks for none of this address.</summary>
     public string? Find(string requested)
     {
-        if (!WildcardEntry.IsWildcard(requested) && _entries.TryGetValue(requested, out var entry))
+        if (!WildcardEntry.IsWildcard(requested) && _entryByName.TryGetValue(requested, out var entry))
             return entry;
 
         var dot = requested.IndexOf('.', StringComparison.Ordinal);
-        if (dot > 0 && _hasClusters && Find(requested[(dot + 1)..]) is { } database)
+        if (dot > 0 && _hasVirtualClusters && Find(requested[(dot + 1)..]) is { } database)
             return VirtualCluster.FormatName(requested[..dot], database);
         if (_wildcards.Exists(wildcard => WildcardEntry.Matches(wildcard, requested)))
             return requested;
@@ -73,7 +73,7 @@ public sealed class EntryAddress
         foreach (var owner in _owners)
         {
             var database = WildcardEntry.IsWildcard(owner.Name) ? WildcardEntry.Any : owner.DbName;
-            if (!_entries.TryAdd(database, owner.Name) && _entries[database] is var first && first != database)
+            if (!_entryByName.TryAdd(database, owner.Name) && _entryByName[database] is var first && first != database)
                 problems.Warning(
                     owner.At,
                     $"database \"{owner.Name}\": clients that request \"{database}\" on {Address} are routed to "

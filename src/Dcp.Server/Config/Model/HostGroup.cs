@@ -13,7 +13,7 @@ public sealed class HostGroup
 
     public IReadOnlyList<Target> Targets => _targets;
 
-    /// <summary>All entries of the group, which may include those for many databases.</summary>
+    /// <summary>All entries of the group, including wildcard entries.</summary>
     public IReadOnlyList<DatabaseConfig> Entries => _entries;
 
     /// <summary>The group's first host by name: the same on all nodes, whatever the order of their entries.</summary>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Dcp.Server.Config;
 
 /// <summary>
-/// IP addresses and networks as they are written, parted by commas. Equal when the text is. Immutable.
+/// IP addresses and networks as written, separated by commas. Lists are compared by their text. Immutable.
 /// </summary>
 public sealed class NetworkList : IEquatable<NetworkList>
 {
@@ -20,7 +20,7 @@ public sealed class NetworkList : IEquatable<NetworkList>
 
     public IReadOnlyList<IPNetwork> Networks { get; }
 
-    /// <summary>Null: a part of it is neither an address nor a network.</summary>
+    /// <summary>Returns null if an item is neither an address nor a network.</summary>
     public static NetworkList? Parse(string text)
     {
         List<IPNetwork> networks = [];

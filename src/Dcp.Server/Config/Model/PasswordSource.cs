@@ -6,10 +6,12 @@ public sealed record PasswordSource
     /// <summary>The password does not expire.</summary>
     public static PasswordSource None { get; } = new();
 
-    /// <summary>The program that prints it, with its arguments (<see cref="CommandTemplate"/>); null: none.</summary>
+    /// <summary>
+    /// The program that prints the password, with its arguments (<see cref="CommandTemplate"/>); null: none.
+    /// </summary>
     public string? Command { get; init; }
 
-    /// <summary>The file that holds it; <c>%u</c> stands for the user. Null: none.</summary>
+    /// <summary>The file that holds the password; <c>%u</c> stands for the user. Null: none.</summary>
     public string? File { get; init; }
 
     /// <summary>Time for which a printed password is used.</summary>

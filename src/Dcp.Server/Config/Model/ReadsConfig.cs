@@ -19,7 +19,9 @@ public enum ReadsConsistency
     /// <summary>Every commit that was confirmed before the read arrived.</summary>
     Strong,
 
-    /// <summary>Those of the same connection, or of the same dcp.session. Others may be missing for max_lag.</summary>
+    /// <summary>
+    /// Commits of the same connection, or of the same dcp.session. Others may be missing for max_lag.
+    /// </summary>
     Session,
 }
 
@@ -49,7 +51,7 @@ public sealed record ReadsConfig
     /// Number of a pool's servers on the primary that may serve reads while no standby is available; null for half of
     /// them.
     /// </summary>
-    public int? MaxOnPrimary { get; init; }
+    public int? MaxServersOnPrimary { get; init; }
 
     /// <summary>Volatile functions that a standby may run.</summary>
     public NameList ReadFunctions { get; init; } = NameList.Empty;

@@ -13,9 +13,12 @@ public readonly record struct SharedLimit(int Total, int Guaranteed)
     /// </summary>
     public static SharedLimit From(int total, DcpConfig config)
     {
-        var nodes = Math.Max(1, config.ClusterSize);
+        var nodeCount = Math.Max(1, config.ClusterSize);
         if (total == 0)
             return None;
-        return new SharedLimit(total, (int)Math.Max(1, (long)total * config.Pooler.ClusterGuaranteed / 100 / nodes));
+        return new SharedLimit(
+            total,
+            (int)Math.Max(1, (long)total * config.Pooler.ClusterGuaranteedPercent / 100 / nodeCount)
+        );
     }
 }

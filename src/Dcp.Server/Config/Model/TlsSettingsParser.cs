@@ -14,7 +14,7 @@ internal static class TlsSettingsParser
 #pragma warning disable CA5397 // Old versions are only used if the administrator names them.
     private const SslProtocols Tls10 = (SslProtocols)0xC0;
     private const SslProtocols Tls11 = (SslProtocols)0x300;
-    private const SslProtocols All = Tls10 | Tls11 | SslProtocols.Tls12 | SslProtocols.Tls13;
+    private const SslProtocols AllProtocols = Tls10 | Tls11 | SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>Words for the system's own choice.</summary>
     private static readonly string[] s_defaultKeywords =
@@ -83,7 +83,7 @@ internal static class TlsSettingsParser
             if (ParseVersions(isExcluded ? word[1..] : word) is not { } versions)
                 return false;
             if (isExcluded && protocols == SslProtocols.None)
-                protocols = All;
+                protocols = AllProtocols;
             protocols = isExcluded ? protocols & ~versions : protocols | versions;
         }
 
@@ -98,7 +98,7 @@ internal static class TlsSettingsParser
             "tlsv1.2" => SslProtocols.Tls12,
             "tlsv1.3" => SslProtocols.Tls13,
             "secure" or "default" => SslProtocols.Tls12 | SslProtocols.Tls13,
-            "all" or "legacy" or "tlsv1" => All,
+            "all" or "legacy" or "tlsv1" => AllProtocols,
             _ => null,
         };
 #pragma warning restore CA5397
@@ -109,11 +109,11 @@ internal static class TlsSettingsParser
     /// </summary>
     internal static IReadOnlyList<TlsCipherSuite>? ParseSuites(string ciphers, string? ciphers13, List<string> problems)
     {
-        var before = IsCipherExpression(ciphers)
+        var legacySuites = IsCipherExpression(ciphers)
             ? Expand(ciphers, problems)
             : ParseSuiteNames(ciphers, "failed to set ciphers", problems);
         var tls13Suites = ParseSuiteNames(ciphers13 ?? "", "failed to set the TLSv1.3 cipher suites", problems);
-        return before is null && tls13Suites is null ? null : [.. tls13Suites ?? [], .. before ?? []];
+        return legacySuites is null && tls13Suites is null ? null : [.. tls13Suites ?? [], .. legacySuites ?? []];
     }
 
     /// <summary>The security level among OpenSSL's words for suites; null for the system's choice.</summary>

@@ -12,7 +12,7 @@ internal static class TlsSetup
     /// <summary>
     /// The protocol's name (ALPN) that a client has to send if it begins with TLS, as with PostgreSQL.
     /// </summary>
-    internal static SslApplicationProtocol Protocol { get; } = new("postgresql");
+    internal static SslApplicationProtocol AlpnProtocol { get; } = new("postgresql");
 
     /// <summary>
     /// For clients; client_tls_sslmode must not be disable. Clients are asked for a certificate if there is a CA to
@@ -25,22 +25,22 @@ internal static class TlsSetup
         var suites = TlsSettingsParser.ParseSuites(settings.ClientTlsCiphers, settings.ClientTls13Ciphers, errors);
         var loaded = new TlsFiles
         {
-            Certificate = settings.ClientTlsCertFile,
-            Key = NullIfEmpty(settings.ClientTlsKeyFile),
-            Authorities = authorities,
+            CertificateFile = settings.ClientTlsCertFile,
+            KeyFile = NullIfEmpty(settings.ClientTlsKeyFile),
+            AuthoritiesFile = authorities,
             Protocols = TlsSettingsParser.ParseProtocols(settings.ClientTlsProtocols),
             Suites = suites,
             Curves = TlsSettingsParser.ParseCurves(settings.ClientTlsEcdhCurve),
             Dh = TlsSettingsParser.ParseDh(settings.ClientTlsDheParams) ?? TlsDh.Automatic,
             SecurityLevel = TlsSettingsParser.ParseSecurityLevel(settings.ClientTlsCiphers),
             UsesBuiltinRecords = EncryptsRecords(settings.TlsRecords),
-            Protocol = Protocol,
+            AlpnProtocol = AlpnProtocol,
         }.LoadServer(settings.ClientTlsSslMode >= SslMode.VerifyCa, requestClientCertificate: authorities is not null);
         return GetValueOrReport(loaded, errors, problems);
     }
 
     /// <summary>
-    /// For servers; server_tls_sslmode must not be disable. Without a client certificate if each user has one.
+    /// For servers; server_tls_sslmode must not be disable. If certificates are per user, none is loaded here.
     /// </summary>
     internal static TlsClient? LoadForServers(PoolerSettings settings, List<string> problems)
     {
@@ -49,9 +49,9 @@ internal static class TlsSetup
         var suites = TlsSettingsParser.ParseSuites(settings.ServerTlsCiphers, settings.ServerTls13Ciphers, errors);
         var loaded = new TlsFiles
         {
-            Certificate = isPerUser ? null : NullIfEmpty(settings.ServerTlsCertFile),
-            Key = isPerUser ? null : NullIfEmpty(settings.ServerTlsKeyFile),
-            Authorities = NullIfEmpty(settings.ServerTlsCaFile),
+            CertificateFile = isPerUser ? null : NullIfEmpty(settings.ServerTlsCertFile),
+            KeyFile = isPerUser ? null : NullIfEmpty(settings.ServerTlsKeyFile),
+            AuthoritiesFile = NullIfEmpty(settings.ServerTlsCaFile),
             Protocols = TlsSettingsParser.ParseProtocols(settings.ServerTlsProtocols),
             Suites = suites,
             SecurityLevel = TlsSettingsParser.ParseSecurityLevel(settings.ServerTlsCiphers),

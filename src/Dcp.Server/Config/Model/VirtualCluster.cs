@@ -37,14 +37,14 @@ internal static class VirtualCluster
         var dot = name.IndexOf('.', StringComparison.Ordinal);
         if (dot <= 0 || dot == name.Length - 1)
             return null;
-        var (cluster, rest) = (name[..dot], name[(dot + 1)..]);
+        var (cluster, database) = (name[..dot], name[(dot + 1)..]);
         var entry =
-            rest == DcpConfig.ConsoleDatabase
+            database == DcpConfig.ConsoleDatabase
                 ? null
-                : config.Databases.GetValueOrDefault(rest) ?? config.FindByWildcard(rest);
+                : config.Databases.GetValueOrDefault(database) ?? config.FindByWildcard(database);
         if (entry is null || !Allows(entry, cluster))
             return null;
-        return entry.ForDatabase(name) with { Cluster = cluster, DbNameAsWritten = entry.DbName };
+        return entry.ForDatabase(name) with { VirtualClusterName = cluster, DbNameAsWritten = entry.DbName };
     }
 
     /// <summary>The name is copied unchanged to the servers' options, so it must not contain anything else.</summary>

@@ -24,12 +24,12 @@ internal static class WildcardEntry
             };
     }
 
-    /// <summary>The shared entry stands for this name.</summary>
+    /// <summary>Returns true if the wildcard matches this name.</summary>
     public static bool Matches(string wildcard, string name) =>
         wildcard == Any
         || (name.Length > GetSuffix(wildcard).Length && name.EndsWith(GetSuffix(wildcard), StringComparison.Ordinal));
 
-    /// <summary>The name for which the shared entry leads to a database.</summary>
+    /// <summary>Returns the name that the wildcard maps to this database.</summary>
     public static string GetName(string wildcard, string database) => database + GetSuffix(wildcard);
 
     private static string GetSuffix(string wildcard) => wildcard[Any.Length..];

@@ -43,8 +43,8 @@ internal sealed class BalanceValueKind(params BalanceKind[] allowed) : ValueKind
     }
 
     public override string Format(BalanceChoice value) =>
-        value is { Kind: BalanceKind.Random, Draws: not BalanceChoice.DefaultDraws }
-            ? $"random({value.Draws})"
+        value is { Kind: BalanceKind.Random, DrawCount: not BalanceChoice.DefaultDraws }
+            ? $"random({value.DrawCount})"
             : GetName(value.Kind);
 
     private string GetName(BalanceKind kind) =>

@@ -31,16 +31,21 @@ internal static class CheckKeys
                     (c, v) => c with { Method = v },
                     "`tcp` (or a bare `check`) connects, `pgsql` starts a login, `query` runs a query, `http` sends a GET."
                 ),
-                Key("inter", ValueKinds.CheckTime, (c, v) => c with { Interval = v }, "Check interval. Default: 2s."),
+                Key(
+                    "inter",
+                    ValueKinds.CheckDuration,
+                    (c, v) => c with { Interval = v },
+                    "Check interval. Default: 2s."
+                ),
                 Key(
                     "fastinter",
-                    ValueKinds.CheckTime,
+                    ValueKinds.CheckDuration,
                     (c, v) => c with { FastInterval = v },
                     "Check interval while the host is going up or down."
                 ),
                 Key(
                     "downinter",
-                    ValueKinds.CheckTime,
+                    ValueKinds.CheckDuration,
                     (c, v) => c with { DownInterval = v },
                     "Interval while the host is down."
                 ),
@@ -58,7 +63,7 @@ internal static class CheckKeys
                 ),
                 Key(
                     "check_timeout",
-                    ValueKinds.CheckTime,
+                    ValueKinds.CheckDuration,
                     (c, v) => c with { Timeout = v },
                     "Timeout for one check. Default: inter."
                 ),
@@ -94,13 +99,13 @@ internal static class CheckKeys
                 Key(
                     "check_expect",
                     ValueKinds.Text,
-                    (c, v) => c with { Expect = v },
+                    (c, v) => c with { ExpectedValue = v },
                     "Text that the result's first value must equal. By default, any result passes."
                 ),
                 Key(
                     "check_status",
                     new IntegerKind(100, 599),
-                    (c, v) => c with { Status = v },
+                    (c, v) => c with { ExpectedStatus = v },
                     "Expected HTTP status. Default: 200 to 399."
                 ),
                 Key(
@@ -111,7 +116,7 @@ internal static class CheckKeys
                 ),
                 Key(
                     "agent_inter",
-                    ValueKinds.CheckTime,
+                    ValueKinds.CheckDuration,
                     (c, v) => c with { AgentInterval = v },
                     "Agent check interval. Default: 2s."
                 ),

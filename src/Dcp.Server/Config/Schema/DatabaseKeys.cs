@@ -72,7 +72,7 @@ internal static class DatabaseKeys
             "auto_pool_signals",
             new ParsedKind<CheckMethod?>(
                 "off, query, query://:port, http://:port/path or https://:port/path",
-                ReadSignals
+                ParseLoadSignals
             ),
             (d, v) => d with { AutoPoolSignals = v },
             "Source of load metrics for automatic pool sizing: `query` for PostgreSQL, HTTP for CockroachDB. See "
@@ -107,17 +107,17 @@ internal static class DatabaseKeys
         ),
         Key(
             "by_application",
-            new ParsedKind<ApplicationEntries>(
+            new ParsedKind<ApplicationRoutes>(
                 "a comma-separated list of application:entry, where application may end with *",
-                ApplicationEntries.Parse
+                ApplicationRoutes.Parse
             ),
-            (d, v) => d with { ByApplication = v },
+            (d, v) => d with { ApplicationRoutes = v },
             "Routes clients to another entry by application name: `report:reports, nightly*:reports`."
         ),
         Key(
             "listen",
             ValueKinds.Binds,
-            (d, v) => d with { Listen = v },
+            (d, v) => d with { ListenAddresses = v },
             "Additional addresses, such as `*:5001`, on which this entry serves clients that request its database. See "
                 + "docs/replacing-haproxy.md."
         ),
@@ -148,7 +148,8 @@ internal static class DatabaseKeys
                 d with
                 {
                     Flavor = v,
-                    Overrides = v == Flavor.CockroachDb ? d.Overrides : d.Overrides.Without(CockroachDefaults.Key),
+                    Overrides =
+                        v == Flavor.CockroachDb ? d.Overrides : d.Overrides.Without(CockroachDefaults.FlavorKey),
                 },
             "`cockroachdb` changes several defaults. See docs/cockroachdb.md."
         ),
@@ -237,12 +238,15 @@ internal static class DatabaseKeys
     }
 
     /// <summary>The source of a database's load: written like a check, but only some kinds can report a load.</summary>
-    private static CheckMethod? ReadSignals(string text) =>
+    private static CheckMethod? ParseLoadSignals(string text) =>
         text.Length == 0
             ? null
             : CheckMethod.Parse(text) switch
             {
-                { Kind: CheckKind.Http, Path: "/" } method => method with { Path = EffectiveSettings.VarsPath },
+                { Kind: CheckKind.Http, Path: "/" } method => method with
+                {
+                    Path = EffectiveSettings.CockroachMetricsPath,
+                },
                 { Kind: CheckKind.None or CheckKind.Query or CheckKind.Http } method => method,
                 _ => null,
             };

@@ -7,9 +7,9 @@ namespace Dcp.Server.Config.Schema;
 /// format, as in PgBouncer.
 /// </summary>
 /// <param name="unit">The unit of a number without one: seconds or milliseconds.</param>
-/// <param name="whole">The value must be a whole number in that unit.</param>
+/// <param name="mustBeWhole">The value must be a whole number in that unit.</param>
 /// <param name="min">The shortest time allowed.</param>
-internal sealed class DurationKind(TimeSpan unit, bool whole, TimeSpan min = default) : ValueKind<TimeSpan>
+internal sealed class DurationKind(TimeSpan unit, bool mustBeWhole, TimeSpan min = default) : ValueKind<TimeSpan>
 {
     /// <summary>Longest time: the largest 32-bit number of seconds, 68 years.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(int.MaxValue);
@@ -28,7 +28,7 @@ internal sealed class DurationKind(TimeSpan unit, bool whole, TimeSpan min = def
     private string UnitName => unit == TimeSpan.FromSeconds(1) ? "seconds" : "milliseconds";
 
     public override string Allowed =>
-        $"{(whole ? "whole " : "")}{UnitName}, or a number with ms, s, min, h or d{(min > TimeSpan.Zero ? "; not 0" : "")}";
+        $"{(mustBeWhole ? "whole " : "")}{UnitName}, or a number with ms, s, min, h or d{(min > TimeSpan.Zero ? "; not 0" : "")}";
 
     public override bool TryParse(string text, out TimeSpan value)
     {
@@ -39,18 +39,18 @@ internal sealed class DurationKind(TimeSpan unit, bool whole, TimeSpan min = def
         var suffix = text.AsSpan(end).Trim();
         if (!double.TryParse(text.AsSpan(0, end), Unsigned, CultureInfo.InvariantCulture, out var number))
             return false;
-        var length = suffix.IsEmpty ? unit : FindUnit(suffix);
-        var ticks = Math.Round(number * (length ?? unit).Ticks);
-        if (length is null || !(ticks <= MaxDuration.Ticks) || ticks < min.Ticks)
+        var unitLength = suffix.IsEmpty ? unit : FindUnit(suffix);
+        var ticks = Math.Round(number * (unitLength ?? unit).Ticks);
+        if (unitLength is null || !(ticks <= MaxDuration.Ticks) || ticks < min.Ticks)
             return false;
         value = TimeSpan.FromTicks((long)ticks);
-        return !whole || value.Ticks % unit.Ticks == 0;
+        return !mustBeWhole || value.Ticks % unit.Ticks == 0;
     }
 
     public override string Format(TimeSpan value)
     {
         var number = (double)value.Ticks / unit.Ticks;
-        return whole
+        return mustBeWhole
             ? ((long)number).ToString(CultureInfo.InvariantCulture)
             : number.ToString("G6", CultureInfo.InvariantCulture).Replace('E', 'e');
     }

@@ -84,13 +84,13 @@ internal static class FrontendKeys
         Key(
             "allbackups",
             ValueKinds.Boolean,
-            (f, v) => f with { AllBackups = v },
+            (f, v) => f with { UsesAllBackups = v },
             "Uses all backup servers, not just the first, when the others are down."
         ),
         Key(
             "log",
             ValueKinds.Boolean,
-            (f, v) => f with { Log = v },
+            (f, v) => f with { LogsConnections = v },
             "Logs each connection in HAProxy's tcplog format. Default: on."
         ),
     ];

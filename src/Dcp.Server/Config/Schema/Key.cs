@@ -18,7 +18,7 @@ public abstract class Key<TModel>
     /// <summary>The allowed values, for messages and the documentation.</summary>
     public abstract string Allowed { get; }
 
-    /// <summary>The reason why the key has no effect in this version; null if it has.</summary>
+    /// <summary>The reason why the key has no effect in this version; null if it does have an effect.</summary>
     public virtual string? NoEffectReason => null;
 
     /// <summary>The model with the new value, or null if <paramref name="text"/> is not valid for this key.</summary>

@@ -1,6 +1,6 @@
 namespace Dcp.Server.Config.Schema;
 
-/// <summary>Makes the keys of a model. Unlike a constructor, the method finds out the type of the value.</summary>
+/// <summary>Makes the keys of a model. Unlike a constructor, the method infers the value's type.</summary>
 internal static class KeyFactory<TModel>
     where TModel : class
 {

@@ -5,8 +5,8 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>LDAP options, of which one is a password and is not shown.</summary>
 internal sealed class LdapOptionsKind : ValueKind<string?>
 {
-    private const string Password = "ldapbindpasswd=";
-    private const string Hidden = "***";
+    private const string PasswordPrefix = "ldapbindpasswd=";
+    private const string Mask = "***";
 
     public override string Allowed => ValueKinds.Text.Allowed;
 
@@ -18,16 +18,16 @@ internal sealed class LdapOptionsKind : ValueKind<string?>
 
     public override string? Format(string? value)
     {
-        if (value is null || !value.Contains(Password, StringComparison.Ordinal))
+        if (value is null || !value.Contains(PasswordPrefix, StringComparison.Ordinal))
             return value;
-        StringBuilder shown = new();
+        StringBuilder masked = new();
         for (var rest = value; ; )
         {
-            var at = rest.IndexOf(Password, StringComparison.Ordinal);
+            var at = rest.IndexOf(PasswordPrefix, StringComparison.Ordinal);
             if (at < 0)
-                return shown.Append(rest).ToString();
-            at += Password.Length;
-            shown.Append(rest, 0, at).Append(Hidden);
+                return masked.Append(rest).ToString();
+            at += PasswordPrefix.Length;
+            masked.Append(rest, 0, at).Append(Mask);
             rest = rest[FindValueEnd(rest, at)..];
         }
     }

@@ -47,14 +47,14 @@ internal static class MetricsKeys
     /// A receiver of OTLP over HTTP. Without a path, it gets the one from the specification, as in
     /// OTEL_EXPORTER_OTLP_ENDPOINT.
     /// </summary>
-    /// <param name="path">That path, which depends on what is sent.</param>
-    private static ParsedKind<Uri> CreateEndpointKind(string path) =>
+    /// <param name="defaultPath">The specification's path for metrics or for traces.</param>
+    private static ParsedKind<Uri> CreateEndpointKind(string defaultPath) =>
         new("an http:// or https:// URL without a user name or password", text => !Uri.TryCreate(
                 text,
                 UriKind.Absolute,
                 out var uri
             ) || uri is not { Scheme: "http" or "https", Host.Length: > 0, UserInfo: "", Fragment: "" }
                 ? null
-            : uri.AbsolutePath == "/" ? new UriBuilder(uri) { Path = path }.Uri
+            : uri.AbsolutePath == "/" ? new UriBuilder(uri) { Path = defaultPath }.Uri
             : uri);
 }

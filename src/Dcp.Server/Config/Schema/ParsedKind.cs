@@ -1,6 +1,6 @@
 namespace Dcp.Server.Config.Schema;
 
-/// <summary>A value that a function makes of the whole text.</summary>
+/// <summary>A value that a given function parses.</summary>
 /// <param name="parse">Returns null if the text is not allowed.</param>
 internal class ParsedKind<T>(string allowed, Func<string, T?> parse) : ValueKind<T>
 {

@@ -32,14 +32,14 @@ internal static class ReadsKeys
         ),
         Key(
             "reads_wait",
-            ValueKinds.CheckTime,
+            ValueKinds.CheckDuration,
             (r, v) => r with { CatchUpTimeout = v },
             "How long a read waits for a standby to catch up before using the primary. Default: 20ms."
         ),
         Key(
             "reads_on_primary",
             new OptionalKind<int>(ValueKinds.Count),
-            (r, v) => r with { MaxOnPrimary = v },
+            (r, v) => r with { MaxServersOnPrimary = v },
             "Maximum connections per pool that serve reads on the primary while no standby is usable; 0 allows none. "
                 + "Other reads wait. Default: half the pool."
         ),
@@ -57,14 +57,14 @@ internal static class ReadsKeys
         ),
         Key(
             "max_lag",
-            new OptionalKind<TimeSpan>(ValueKinds.CheckTime),
+            new OptionalKind<TimeSpan>(ValueKinds.CheckDuration),
             (r, v) => r with { MaxLag = v },
             "Standbys with higher or unknown replication lag get no clients. dcp polls the hosts as check_user or "
                 + "user. Default: 1s with `reads`, otherwise unlimited."
         ),
         Key(
             "lag_inter",
-            ValueKinds.CheckTime,
+            ValueKinds.CheckDuration,
             (r, v) => r with { LagInterval = v },
             "Interval for polling each host's WAL position. Default: 100ms."
         ),
@@ -75,10 +75,10 @@ internal static class ReadsKeys
         ValueKind<T> kind,
         Func<ReadsConfig, T, ReadsConfig> set,
         string description
-    ) => new(name, kind, (database, value) => With(database, set(database.Reads, value)), description);
+    ) => new(name, kind, (database, value) => WithReads(database, set(database.Reads, value)), description);
 
     /// <summary>If reads go to standbys, all other requests need the primary.</summary>
-    private static DatabaseConfig With(DatabaseConfig database, ReadsConfig reads) =>
+    private static DatabaseConfig WithReads(DatabaseConfig database, ReadsConfig reads) =>
         database with
         {
             Reads = reads,

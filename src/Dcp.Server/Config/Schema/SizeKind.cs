@@ -26,13 +26,13 @@ internal sealed class SizeKind(int min) : ValueKind<int>
         }
 
         // Hexadecimal numbers may end with letters that are also units, so they cannot have a unit.
-        var parsed = IntegerKind.TryParseC(text, out value);
+        var isPlainNumber = IntegerKind.TryParseC(text, out value);
         if (
-            parsed
+            isPlainNumber
             || shift < 0
             || !int.TryParse(text.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         )
-            return parsed && value >= min;
+            return isPlainNumber && value >= min;
         var bytes = (long)number << shift;
         value = (int)Math.Min(bytes, int.MaxValue);
         return bytes <= int.MaxValue && value >= min;

@@ -15,7 +15,7 @@ internal static class TargetKeys
             (t, v) => t with { Weight = v },
             "Relative share of connections; 0 gets no new ones. Default: 1."
         ),
-        Key("backup", new FlagKind(), (t, v) => t with { Backup = v }, "Used only when all other servers are down."),
+        Key("backup", new FlagKind(), (t, v) => t with { IsBackup = v }, "Used only when all other servers are down."),
         Key(
             "maxconn",
             ValueKinds.Count,
@@ -55,7 +55,7 @@ internal static class TargetKeys
         Key(
             "disabled",
             new FlagKind(),
-            (t, v) => t with { Disabled = v },
+            (t, v) => t with { IsDisabled = v },
             "Out of service until set to `ready` in the console."
         ),
         .. CheckKeys.For<TargetEntry>(target => target.Check, (target, check) => target with { Check = check }),

@@ -7,25 +7,25 @@ internal static class ValueKinds
     public static readonly IntegerKind Count = new(0, int.MaxValue);
     public static readonly AutoKind PoolSize = new(Count);
     public static readonly IntegerKind Retries = new(0, 100);
-    public static readonly IntegerKind AutoBound = new(1, int.MaxValue);
+    public static readonly IntegerKind AutoSizeBound = new(1, int.MaxValue);
     public static readonly IntegerKind Port = new(1, 65_535);
 
     /// <summary>Seconds with fractions, the kind of nearly all timeouts.</summary>
-    public static readonly DurationKind Seconds = new(TimeSpan.FromSeconds(1), whole: false);
-    public static readonly DurationKind WholeSeconds = new(TimeSpan.FromSeconds(1), whole: true);
-    public static readonly DurationKind Milliseconds = new(TimeSpan.FromMilliseconds(1), whole: true);
+    public static readonly DurationKind Seconds = new(TimeSpan.FromSeconds(1), mustBeWhole: false);
+    public static readonly DurationKind WholeSeconds = new(TimeSpan.FromSeconds(1), mustBeWhole: true);
+    public static readonly DurationKind Milliseconds = new(TimeSpan.FromMilliseconds(1), mustBeWhole: true);
 
-    /// <summary>The time for a check, or between two.</summary>
-    public static readonly DurationKind CheckTime = new(
+    /// <summary>The timeout or interval of a health check.</summary>
+    public static readonly DurationKind CheckDuration = new(
         TimeSpan.FromMilliseconds(1),
-        whole: true,
+        mustBeWhole: true,
         min: TimeSpan.FromMilliseconds(1)
     );
 
     /// <summary>A timeout or an interval for requests to another service.</summary>
     public static readonly DurationKind Period = new(
         TimeSpan.FromSeconds(1),
-        whole: false,
+        mustBeWhole: false,
         min: TimeSpan.FromMilliseconds(100)
     );
 

@@ -12,7 +12,7 @@ internal static class WebKeys
         Key(
             Listen,
             ValueKinds.Binds,
-            (w, v) => w with { Listen = v },
+            (w, v) => w with { ListenAddresses = v },
             "Addresses to listen on. Required. Non-loopback addresses need users and TLS."
         ),
         Key(
@@ -30,7 +30,7 @@ internal static class WebKeys
         Key(
             "insecure",
             new ParsedKind<NameList>($"a comma-separated list of {WebConfig.NoAuth}, {WebConfig.NoTls}", ReadInsecure),
-            (w, v) => w with { Insecure = v },
+            (w, v) => w with { InsecureOptions = v },
             "Allows non-loopback addresses without TLS (`no-tls`, for use behind other encryption) or without users "
                 + "(`no-auth`)."
         ),

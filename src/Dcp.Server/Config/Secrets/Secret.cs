@@ -11,7 +11,7 @@ namespace Dcp.Server.Config.Secrets;
 public sealed class Secret : IEquatable<Secret>
 {
     private const string ScramPrefix = "SCRAM-SHA-256$";
-    private const int KeyBytes = 32;
+    private const int ScramKeyLength = 32;
 
     private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
 
@@ -72,8 +72,8 @@ public sealed class Secret : IEquatable<Secret>
         return int.TryParse(iterations, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             && count > 0
             && GetDecodedLength(salt) > 0
-            && GetDecodedLength(storedKey) == KeyBytes
-            && GetDecodedLength(serverKey) == KeyBytes;
+            && GetDecodedLength(storedKey) == ScramKeyLength
+            && GetDecodedLength(serverKey) == ScramKeyLength;
     }
 
     private static bool TrySplit(ReadOnlySpan<char> text, out ReadOnlySpan<char> left, out ReadOnlySpan<char> right)

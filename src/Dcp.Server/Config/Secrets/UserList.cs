@@ -85,7 +85,7 @@ public sealed class UserList
             if (line.IsEmpty || line[0] == ';')
                 continue;
             if (invalidLines?.Contains(number) == true)
-                problems.Fault(at, TextFile.NotUtf8);
+                problems.Fault(at, TextFile.InvalidUtf8Message);
             else if (ParseLine(line, out var user, out var secret) is { } error)
                 problems.Fault(at, error);
             else

@@ -4,10 +4,10 @@ namespace Dcp.Server.Config;
 public static class EffectiveSettings
 {
     /// <summary>The path of the metrics on CockroachDB's nodes.</summary>
-    public const string VarsPath = "/_status/vars";
+    public const string CockroachMetricsPath = "/_status/vars";
 
     /// <summary>
-    /// The settings of a database's pools and clients: a user's own count before the database's, and those before the
+    /// The settings of a database's pools and clients: a user's settings override the database's, which override the
     /// global ones.
     /// </summary>
     /// <param name="user">For a pool, the user that its servers log in as. For a client, the user that it logged in as,
@@ -27,7 +27,7 @@ public static class EffectiveSettings
             database is { Dialect.HasHttpMetrics: true, Check.Method: { Kind: CheckKind.Http } check }
                 ? check with
                 {
-                    Path = VarsPath,
+                    Path = CockroachMetricsPath,
                 }
                 : CheckMethod.None
         );

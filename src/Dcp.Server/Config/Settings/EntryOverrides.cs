@@ -10,19 +10,19 @@ public sealed class EntryOverrides
     private readonly (string Name, Func<PoolerSettings, PoolerSettings> Change)[] _changes;
 
     /// <summary>The last result. Nearly all calls have the same argument, and share it.</summary>
-    private Resolved? _last;
+    private Resolved? _lastResult;
 
     private EntryOverrides((string, Func<PoolerSettings, PoolerSettings>)[] changes) => _changes = changes;
 
-    /// <summary>The settings with this entry's own in their place. Any thread.</summary>
+    /// <summary>Returns the settings with this entry's overrides applied. Any thread.</summary>
     public PoolerSettings ApplyTo(PoolerSettings settings)
     {
         if (_changes.Length == 0)
             return settings;
-        if (_last is { } last && ReferenceEquals(last.From, settings))
+        if (_lastResult is { } last && ReferenceEquals(last.From, settings))
             return last.To;
-        var changed = _changes.Aggregate(settings, (sum, entry) => entry.Change(sum));
-        _last = new Resolved(settings, changed);
+        var changed = _changes.Aggregate(settings, (current, entry) => entry.Change(current));
+        _lastResult = new Resolved(settings, changed);
         return changed;
     }
 

@@ -73,7 +73,7 @@ public enum TlsRecordsMode
 /// <summary>Settings for TLS and the network.</summary>
 internal static class NetworkSettings
 {
-    /// <summary>As OpenBSD's libtls reads them for PgBouncer; kept as written.</summary>
+    /// <summary>TLS versions in the syntax of libtls, which PgBouncer uses. The text is kept as written.</summary>
     private static readonly ParsedKind<NameList> Protocols = new(
         "a comma-separated list of tlsv1.0, tlsv1.1, tlsv1.2, tlsv1.3, all, secure, legacy; a leading ! excludes one",
         text => TlsSettingsParser.TryParseProtocols(text, out _) ? new NameList(text) : null

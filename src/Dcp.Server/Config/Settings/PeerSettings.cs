@@ -12,7 +12,7 @@ public sealed partial record PoolerSettings
     public bool PeerDivideLimit { get; init; }
 }
 
-/// <summary>Settings for several dcp that find each other by one DNS name.</summary>
+/// <summary>Settings for dcp instances that find each other by one DNS name.</summary>
 internal static class PeerSettings
 {
     public static IEnumerable<Setting> All { get; } =

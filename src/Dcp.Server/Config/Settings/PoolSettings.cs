@@ -22,11 +22,11 @@ public sealed partial record PoolerSettings
     public bool LoadShedding { get; init; }
     public int MaxDbConnections { get; init; }
     public int MaxHostConnections { get; init; }
-    public int HostGuaranteed { get; init; }
+    public int HostGuaranteedPercent { get; init; }
     public int ServerConnectRate { get; init; }
     public int MaxDbClientConnections { get; init; }
     public LimitScope LimitScope { get; init; }
-    public int ClusterGuaranteed { get; init; }
+    public int ClusterGuaranteedPercent { get; init; }
     public int MaxUserConnections { get; init; }
     public int MaxUserClientConnections { get; init; }
     public bool ServerRoundRobin { get; init; }
@@ -87,7 +87,7 @@ public enum PoolMode
 public enum SessionStateMode
 {
     /// <summary>
-    /// The state follows the client to its next server. If that is impossible, the client keeps its server.
+    /// The state is restored on the client's next server. If that is impossible, the client keeps its server.
     /// </summary>
     Follow,
 
@@ -140,14 +140,14 @@ internal static class PoolSettings
         ).PerDatabaseAndUser("pool_size"),
         new TypedSetting<int>(
             "auto_pool_size_min = 2",
-            ValueKinds.AutoBound,
+            ValueKinds.AutoSizeBound,
             s => s.AutoPoolSizeMin,
             (s, v) => s with { AutoPoolSizeMin = v },
             "Minimum automatic pool size."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<int>(
             "auto_pool_size_max = 100",
-            ValueKinds.AutoBound,
+            ValueKinds.AutoSizeBound,
             s => s.AutoPoolSizeMax,
             (s, v) => s with { AutoPoolSizeMax = v },
             "Maximum automatic pool size."
@@ -200,8 +200,8 @@ internal static class PoolSettings
         new TypedSetting<int>(
             "host_guaranteed = 50",
             new IntegerKind(0, 100),
-            s => s.HostGuaranteed,
-            (s, v) => s with { HostGuaranteed = v },
+            s => s.HostGuaranteedPercent,
+            (s, v) => s with { HostGuaranteedPercent = v },
             "Percentage of an equal share of max_host_connections guaranteed to each configured database. The rest is "
                 + "allocated on demand."
         ),
@@ -221,8 +221,8 @@ internal static class PoolSettings
         new TypedSetting<int>(
             "cluster_guaranteed = 50",
             new IntegerKind(1, 100),
-            s => s.ClusterGuaranteed,
-            (s, v) => s with { ClusterGuaranteed = v },
+            s => s.ClusterGuaranteedPercent,
+            (s, v) => s with { ClusterGuaranteedPercent = v },
             "Percentage of an equal share of a cluster-wide limit guaranteed to each node. The rest is allocated on "
                 + "demand."
         ),

@@ -36,7 +36,7 @@ public sealed partial record PoolerSettings
     public bool Strict { get; init; }
 
     /// <summary>With <see cref="Auto"/>, dcp chooses by the number of cores.</summary>
-    public int Reactors { get; init; }
+    public int ReactorCount { get; init; }
 
     public TransportChoice Transport { get; init; }
 
@@ -239,8 +239,8 @@ internal static class ProcessSettings
         new TypedSetting<int>(
             "reactors = auto",
             new AutoKind(new IntegerKind(1, 1_024)),
-            s => s.Reactors,
-            (s, v) => s with { Reactors = v },
+            s => s.ReactorCount,
+            (s, v) => s with { ReactorCount = v },
             "Number of event loop threads. `auto` means one per four cores (at least one), leaving the rest to the "
                 + "database."
         ).RequireRestart(),

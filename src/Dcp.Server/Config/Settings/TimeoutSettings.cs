@@ -31,7 +31,7 @@ public sealed partial record PoolerSettings
     public TimeSpan CancelWaitTimeout { get; init; }
     public TimeSpan IdleTransactionTimeout { get; init; }
     public TimeSpan TransactionTimeout { get; init; }
-    public TimeSpan LogSlowStatements { get; init; }
+    public TimeSpan SlowStatementThreshold { get; init; }
     public bool TrackStatements { get; init; }
     public TimeSpan SuspendTimeout { get; init; }
     public TimeSpan AutoDbIdleTimeout { get; init; }
@@ -205,8 +205,8 @@ internal static class TimeoutSettings
         ),
         new TimeSetting(
             "log_slow_statements = 0",
-            s => s.LogSlowStatements,
-            (s, v) => s with { LogSlowStatements = v },
+            s => s.SlowStatementThreshold,
+            (s, v) => s with { SlowStatementThreshold = v },
             "Logs statements that take longer than this, without their values; 0 disables it. See docs/logs.md."
         ),
         new SwitchSetting(

@@ -12,7 +12,7 @@ public static class UnsupportedSettings
         ("buffers have a fixed size, and longer messages are streamed", ["pkt_buf", "sbuf_loopcnt"])
     );
 
-    /// <summary>The reason why a setting of [pgbouncer] has no effect; null if it has.</summary>
+    /// <summary>The reason why a setting of [pgbouncer] has no effect; null if it does have an effect.</summary>
     public static string? GetNoEffectReason(string setting) => Reasons.GetValueOrDefault(setting);
 
     internal static IEnumerable<string> Names => Reasons.Keys;

@@ -7,9 +7,9 @@ namespace Dcp.Server.Config;
 internal static class BitnamiVariables
 {
     private const string Prefix = "PGBOUNCER_";
-    private const string Host = "POSTGRESQL_HOST";
-    private const string Password = "POSTGRESQL_PASSWORD";
-    private const string Database = "PGBOUNCER_DATABASE";
+    private const string HostVariable = "POSTGRESQL_HOST";
+    private const string PasswordVariable = "POSTGRESQL_PASSWORD";
+    private const string DatabaseVariable = "PGBOUNCER_DATABASE";
 
     /// <summary>Settings whose variable has another name.</summary>
     private static readonly (string Variable, string Setting)[] s_renamed =
@@ -23,14 +23,18 @@ internal static class BitnamiVariables
     ];
 
     /// <summary>
-    /// Names that the image gives no effect, or another one. Projects use PGBOUNCER_USER for their application's login.
+    /// Settings whose PGBOUNCER_ variable the image ignores, or uses differently. Projects use PGBOUNCER_USER for their
+    /// application's login.
     /// </summary>
     private static readonly string[] s_ignoredNames = ["user", "conffile", "auth_user", "listen_port", "listen_addr"];
 
     /// <summary>A shared file of variables may also have the application's DATABASE_URL, which leads to dcp.</summary>
     internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
-        variables.HasAny(Host)
-        || (variables.HasAny(Password, Database, DsnName(0)) && !EdoburuVariables.SpecifiesDatabase(variables));
+        variables.HasAny(HostVariable)
+        || (
+            variables.HasAny(PasswordVariable, DatabaseVariable, DsnName(0))
+            && !EdoburuVariables.SpecifiesDatabase(variables)
+        );
 
     /// <summary>Reads the whole configuration.</summary>
     internal static void Read(VariableEntries entries)
@@ -45,19 +49,23 @@ internal static class BitnamiVariables
             ("server_tls_sslmode", "disable")
         );
         ImageFiles.UseUserList(ImageFiles.BitnamiDirectory, entries, at);
-        foreach (var setting in SettingsTable.All.Select(one => one.Name).Except(s_ignoredNames))
+        foreach (var setting in SettingsTable.All.Select(known => known.Name).Except(s_ignoredNames))
             entries.Set(setting, entries.Read(Prefix + setting.ToUpperInvariant()));
         foreach (var (variable, setting) in s_renamed)
             entries.Set(setting, entries.Read(variable));
         ReadDatabases(entries, at);
         ReadUsers(entries);
-        if (entries.ReadPassword(Password) is null && entries.Find("auth_file") is null && !entries.Problems.HasErrors)
+        if (
+            entries.ReadPassword(PasswordVariable) is null
+            && entries.Find("auth_file") is null
+            && !entries.Problems.HasErrors
+        )
         {
             if (entries.Find("auth_type")?.Value == "trust")
                 entries.AddUser(GetUser(entries), "");
             else
                 entries.Problems.Error(
-                    new Position(Password, 0),
+                    new Position(PasswordVariable, 0),
                     "this variable is required: set it or its _FILE variant"
                 );
         }
@@ -66,21 +74,24 @@ internal static class BitnamiVariables
     /// <summary>Reads the users alone. The image adds them even if a pgbouncer.ini is mounted.</summary>
     internal static void ReadUsers(VariableEntries entries)
     {
-        if (entries.ReadPassword(Password) is { } password)
+        if (entries.ReadPassword(PasswordVariable) is { } password)
             entries.AddUser(GetUser(entries), password);
         entries.AddUsers(entries.Read("PGBOUNCER_USERLIST"));
     }
 
     private static void ReadDatabases(VariableEntries entries, Position at)
     {
-        var name = entries.ReadUnquoted(Database, '"')?.Value ?? "postgres";
+        var name = entries.ReadUnquoted(DatabaseVariable, '"')?.Value ?? "postgres";
         if (name.Contains("://", StringComparison.Ordinal))
         {
-            entries.Problems.Error(new Position(Database, 0), "expected a database name; put a URL in DATABASE_URL");
+            entries.Problems.Error(
+                new Position(DatabaseVariable, 0),
+                "expected a database name; put a URL in DATABASE_URL"
+            );
             return;
         }
 
-        var host = entries.ReadUnquoted(Host) ?? new("postgresql", at);
+        var host = entries.ReadUnquoted(HostVariable) ?? new("postgresql", at);
         var dbName = entries.ReadUnquoted("POSTGRESQL_DATABASE")?.Value;
         entries.AddDatabase(
             name,
@@ -90,7 +101,10 @@ internal static class BitnamiVariables
                 ("port", entries.ReadUnquoted("POSTGRESQL_PORT")?.Value),
                 ("dbname", name == WildcardEntry.Any ? null : dbName),
                 ("user", IsEnabled("PGBOUNCER_SET_DATABASE_USER") ? GetUser(entries) : null),
-                ("password", IsEnabled("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.ReadPassword(Password) : null),
+                (
+                    "password",
+                    IsEnabled("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.ReadPassword(PasswordVariable) : null
+                ),
                 ("auth_user", entries.ReadUnquoted("PGBOUNCER_AUTH_USER")?.Value),
                 ("connect_query", ReadConnectQuery(entries)),
             ]

@@ -14,13 +14,13 @@ internal sealed record ConfigSource(string? File, EnvironmentVariables? Variable
     /// <param name="file">The file on the command line; null for none.</param>
     internal static ConfigSource? Find(string? file, EnvironmentVariables variables)
     {
-        if (file is null && variables.HasAny(EnvironmentVariables.CommandLine))
+        if (file is null && variables.HasAny(EnvironmentVariables.CommandLineVariable))
             return new(null, variables);
         if (variables.IsInContainer)
             return new(ImageFiles.Choose(file, variables), variables);
         if (file is not null)
             return new(file, variables.OverridesFiles ? variables : null);
-        return DcpVariables.SpecifiesDatabase(variables) || variables.HasAny(DcpVariables.CommonUrl)
+        return DcpVariables.SpecifiesDatabase(variables) || variables.HasAny(DcpVariables.CommonUrlVariable)
             ? new(null, variables)
             : null;
     }

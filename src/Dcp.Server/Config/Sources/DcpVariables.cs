@@ -6,13 +6,13 @@ namespace Dcp.Server.Config;
 internal static class DcpVariables
 {
     /// <summary>The name that many platforms use. It never applies to a file.</summary>
-    internal const string CommonUrl = "DATABASE_URL";
+    internal const string CommonUrlVariable = "DATABASE_URL";
 
-    private const string Url = "DCP_DATABASE_URL";
-    private const string Password = "DCP_DATABASE_PASSWORD";
-    private const string Databases = "DCP_DATABASES";
-    private const string Users = "DCP_USERS";
-    private const string UserList = "DCP_USERLIST";
+    private const string UrlVariable = "DCP_DATABASE_URL";
+    private const string PasswordVariable = "DCP_DATABASE_PASSWORD";
+    private const string DatabasesVariable = "DCP_DATABASES";
+    private const string UsersVariable = "DCP_USERS";
+    private const string UserListVariable = "DCP_USERLIST";
 
     /// <summary>The keys that have a variable each.</summary>
     private static readonly (string Variable, string Section, string Key)[] s_keys =
@@ -25,7 +25,7 @@ internal static class DcpVariables
     ];
 
     /// <summary>Keys with a name of the user's choice, and the character that an underscore stands for in it.</summary>
-    private static readonly (string Section, string Word, char Separator)[] s_named =
+    private static readonly (string Section, string Word, char Separator)[] s_namedKeys =
     [
         (Sections.Web, "user", '_'),
         (Sections.Web, "token", '_'),
@@ -36,7 +36,7 @@ internal static class DcpVariables
     internal static string GetName(string setting) => EnvironmentVariables.Prefix + setting.ToUpperInvariant();
 
     internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
-        variables.HasAny(EnvironmentVariables.CommandLine, Url, Databases);
+        variables.HasAny(EnvironmentVariables.CommandLineVariable, UrlVariable, DatabasesVariable);
 
     /// <summary>The variables that would change a setting.</summary>
     internal static IEnumerable<string> FindSettingVariables(EnvironmentVariables variables) =>
@@ -68,8 +68,8 @@ internal static class DcpVariables
     {
         var texts = ReadUrls(entries, mayUseCommonUrl);
         var urls = UrlEntry.AddAll(texts, entries, _ => []);
-        entries.AddLines(Sections.Databases, entries.Read(Databases));
-        entries.AddLines(Sections.Users, entries.Read(Users));
+        entries.AddLines(Sections.Databases, entries.Read(DatabasesVariable));
+        entries.AddLines(Sections.Users, entries.Read(UsersVariable));
         foreach (var (variable, section, key) in s_keys)
         {
             var mayBeEmpty =
@@ -77,47 +77,51 @@ internal static class DcpVariables
             entries.Add(section, key, entries.Read(variable, mayBeEmpty));
         }
 
-        foreach (var name in entries.Unread.Select(VariableEntries.WithoutFileSuffix).Distinct().ToArray())
+        foreach (var name in entries.UnreadNames.Select(VariableEntries.WithoutFileSuffix).Distinct().ToArray())
             ReadNamed(name, entries);
         foreach (var url in urls)
             AddUser(url, texts[0].At, entries);
-        entries.AddUsers(entries.Read(UserList));
+        entries.AddUsers(entries.Read(UserListVariable));
         ReportUnknown(entries);
     }
 
     private static Variable[] ReadUrls(VariableEntries entries, bool mayUseCommonUrl)
     {
-        var dcpUrl = entries.Read(Url);
-        if (entries.Read(EnvironmentVariables.CommandLine) is { } words)
+        var dcpUrl = entries.Read(UrlVariable);
+        if (entries.Read(EnvironmentVariables.CommandLineVariable) is { } words)
             return [.. words.Value.Split('\n').Select(word => new Variable(word, new Position("command line", 0)))];
         if (mayUseCommonUrl && !SpecifiesDatabase(entries.Variables))
-            dcpUrl = entries.Read(CommonUrl);
+            dcpUrl = entries.Read(CommonUrlVariable);
         return dcpUrl is null ? [] : [dcpUrl];
     }
 
     private static void AddUser(DatabaseUrl url, Position at, VariableEntries entries)
     {
-        var password = entries.ReadPassword(Password) ?? url["password"];
+        var password = entries.ReadPassword(PasswordVariable) ?? url["password"];
         if (url["user"] is not { } user)
             return;
         if (password is not null || entries.Find("auth_type")?.Value == "trust")
             entries.AddUser(user, password ?? "");
-        else if (entries.Find("auth_file") is null && entries.Read(UserList) is null && !entries.Problems.HasErrors)
+        else if (
+            entries.Find("auth_file") is null
+            && entries.Read(UserListVariable) is null
+            && !entries.Problems.HasErrors
+        )
             entries.Problems.Warning(
                 at,
-                $"the URL has no password, so its user cannot log in: add one, or set {Password}"
+                $"the URL has no password, so its user cannot log in: add one, or set {PasswordVariable}"
             );
     }
 
     private static void ReadNamed(string variable, VariableEntries entries)
     {
-        foreach (var (section, word, separator) in s_named)
+        foreach (var (section, word, separator) in s_namedKeys)
         {
-            var start = GetName($"{section}_{word}_");
-            if (variable.Length > start.Length && variable.StartsWith(start, StringComparison.Ordinal))
+            var prefix = GetName($"{section}_{word}_");
+            if (variable.Length > prefix.Length && variable.StartsWith(prefix, StringComparison.Ordinal))
                 entries.Add(
                     section,
-                    $"{word} {variable[start.Length..].ToLowerInvariant().Replace('_', separator)}",
+                    $"{word} {variable[prefix.Length..].ToLowerInvariant().Replace('_', separator)}",
                     entries.Read(variable)
                 );
         }
@@ -126,16 +130,30 @@ internal static class DcpVariables
     /// <summary>Only a warning, because other programs and scripts may use the same prefix.</summary>
     private static void ReportUnknown(VariableEntries entries)
     {
-        string[] others = [EnvironmentVariables.Container, EnvironmentVariables.Override, "DCP_DAEMON"];
-        string[] known = [Url, Password, Databases, Users, UserList, .. s_keys.Select(key => key.Variable)];
-        foreach (var name in entries.Unread.Except(others))
+        string[] controlVariables =
+        [
+            EnvironmentVariables.ContainerVariable,
+            EnvironmentVariables.OverrideVariable,
+            "DCP_DAEMON",
+        ];
+        string[] known =
+        [
+            UrlVariable,
+            PasswordVariable,
+            DatabasesVariable,
+            UsersVariable,
+            UserListVariable,
+            .. s_keys.Select(key => key.Variable),
+        ];
+        foreach (var name in entries.UnreadNames.Except(controlVariables))
         {
             if (!name.StartsWith(EnvironmentVariables.Prefix, StringComparison.Ordinal))
                 continue;
             var closest = NameSuggester.Find(StripPrefix(name), known.Select(StripPrefix));
             entries.Problems.Warning(
                 new Position(name, 0),
-                VariableEntries.WithoutFileSuffix(name) == Password ? $"this variable has no effect without {Url}"
+                VariableEntries.WithoutFileSuffix(name) == PasswordVariable
+                        ? $"this variable has no effect without {UrlVariable}"
                     : closest is null ? "unknown variable; see 'dcp help environment'"
                     : $"unknown variable; did you mean {GetName(closest)}?"
             );

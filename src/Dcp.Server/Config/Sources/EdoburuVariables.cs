@@ -3,8 +3,8 @@ namespace Dcp.Server.Config;
 /// <summary>The variables of the image edoburu/pgbouncer, with that image's defaults.</summary>
 internal static class EdoburuVariables
 {
-    private const string Urls = "DATABASE_URLS";
-    private const string Host = "DB_HOST";
+    private const string UrlsVariable = "DATABASE_URLS";
+    private const string HostVariable = "DB_HOST";
     private const string Superuser = "postgres";
 
     /// <summary>
@@ -27,17 +27,22 @@ internal static class EdoburuVariables
         """.Split([' ', '\n']);
 
     /// <summary>Variables that become keys of each database's entry.</summary>
-    private static readonly string[] s_keys = ["client_encoding", "pool_size", "timezone"];
+    private static readonly string[] s_entryKeys = ["client_encoding", "pool_size", "timezone"];
 
     internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
-        variables.HasAny(DcpVariables.CommonUrl, Urls, Host);
+        variables.HasAny(DcpVariables.CommonUrlVariable, UrlsVariable, HostVariable);
 
     /// <summary>Reads the whole configuration.</summary>
     internal static void Read(VariableEntries entries)
     {
         var variables = entries.Variables;
         Position at = new("default of edoburu/pgbouncer", 0);
-        string[] imageVariables = [Urls, Host, .. s_settings.Concat(s_keys).Select(name => name.ToUpperInvariant())];
+        string[] imageVariables =
+        [
+            UrlsVariable,
+            HostVariable,
+            .. s_settings.Concat(s_entryKeys).Select(name => name.ToUpperInvariant()),
+        ];
 
         // DATABASE_URL alone means the same as outside a container, apart from the addresses.
         if (variables.HasAny(imageVariables))
@@ -51,13 +56,13 @@ internal static class EdoburuVariables
         var hasAddress = variables.HasAny("LISTEN_ADDR", "LISTEN_PORT", "DCP_LISTEN_ADDR", "DCP_LISTEN_PORT");
         (string, string?)[] keys =
         [
-            .. s_keys.Select(key => (key, entries.ReadUnquoted(key.ToUpperInvariant())?.Value)),
+            .. s_entryKeys.Select(key => (key, entries.ReadUnquoted(key.ToUpperInvariant())?.Value)),
             ("listen", hasAddress ? null : "0.0.0.0:6432"),
         ];
         var user = entries.Read("DB_USER")?.Value ?? Superuser;
         var texts = ReadUrls(entries);
         UrlEntry.AddAll(texts, entries, url => [.. keys, ("auth_user", url["user"] ?? user)]);
-        if (texts.Length == 0 && entries.ReadUnquoted(Host) is { } host)
+        if (texts.Length == 0 && entries.ReadUnquoted(HostVariable) is { } host)
             entries.AddDatabase(
                 entries.ReadUnquoted("DB_NAME", '"')?.Value ?? WildcardEntry.Any,
                 host.At,
@@ -86,8 +91,8 @@ internal static class EdoburuVariables
 
     private static Variable[] ReadUrls(VariableEntries entries)
     {
-        if (entries.Read(Urls) is not { } list)
-            return entries.Read(DcpVariables.CommonUrl) is { } url ? [url] : [];
+        if (entries.Read(UrlsVariable) is not { } list)
+            return entries.Read(DcpVariables.CommonUrlVariable) is { } url ? [url] : [];
         var texts = list.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         return [.. texts.Select(text => list with { Value = text })];
     }

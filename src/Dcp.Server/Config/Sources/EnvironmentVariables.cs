@@ -8,14 +8,17 @@ internal sealed partial class EnvironmentVariables
 {
     internal const string Prefix = "DCP_";
 
-    /// <summary>Set by the container image. dcp does not guess it: a shell in a container is no pooler's.</summary>
-    internal const string Container = "DCP_CONTAINER";
+    /// <summary>
+    /// Set by the container image. dcp does not detect containers itself, because it may be run in one that is not its
+    /// image.
+    /// </summary>
+    internal const string ContainerVariable = "DCP_CONTAINER";
 
     /// <summary>Lets variables override a file. Without it, a stray variable cannot change a file's meaning.</summary>
-    internal const string Override = "DCP_OVERRIDE";
+    internal const string OverrideVariable = "DCP_OVERRIDE";
 
     /// <summary>Holds the URLs of the command line, one per line, where the process list does not show them.</summary>
-    internal const string CommandLine = "DCP_COMMAND_LINE";
+    internal const string CommandLineVariable = "DCP_COMMAND_LINE";
 
     internal const string FileSuffix = "_FILE";
 
@@ -31,9 +34,9 @@ internal sealed partial class EnvironmentVariables
 
     internal IEnumerable<string> Names => _all.Keys.Order(StringComparer.Ordinal);
 
-    internal bool IsInContainer => IsOn(Container);
+    internal bool IsInContainer => IsOn(ContainerVariable);
 
-    internal bool OverridesFiles => IsInContainer || IsOn(Override);
+    internal bool OverridesFiles => IsInContainer || IsOn(OverrideVariable);
 
     /// <summary>Null if the variable is not set.</summary>
     internal string? this[string name] => _all.GetValueOrDefault(name);

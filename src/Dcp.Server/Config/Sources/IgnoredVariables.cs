@@ -5,11 +5,11 @@ namespace Dcp.Server.Config;
 /// <summary>Warns about variables and scripts that were meant for an image of PgBouncer, and have no effect.</summary>
 internal static class IgnoredVariables
 {
-    private const string Scripts = "/docker-entrypoint-initdb.d";
+    private const string InitScriptsDirectory = "/docker-entrypoint-initdb.d";
 
     private static readonly string[] s_prefixes = ["PGBOUNCER_", "POSTGRESQL_", "BITNAMI_", "DATABASES_"];
 
-    private static readonly string[] s_databases =
+    private static readonly string[] s_databaseVariables =
     [
         "DATABASE_URL",
         "DATABASE_URLS",
@@ -24,13 +24,13 @@ internal static class IgnoredVariables
     /// <param name="file">The configuration file; null for none.</param>
     internal static void Report(VariableEntries entries, string? file)
     {
-        foreach (var name in entries.Unread.Where(name => entries.Variables[name] != ""))
+        foreach (var name in entries.UnreadNames.Where(name => entries.Variables[name] != ""))
         {
             if (GetIgnoreReason(name, file) is { } reason)
                 entries.Problems.Warning(new Position(name, 0), $"this variable is ignored: {reason}");
         }
 
-        var scripts = entries.Variables.Root + Scripts;
+        var scripts = entries.Variables.Root + InitScriptsDirectory;
         if (Directory.Exists(scripts))
             entries.Problems.Warning(new Position(scripts, 0), "dcp does not run init scripts");
     }
@@ -38,11 +38,11 @@ internal static class IgnoredVariables
     /// <summary>Null if the variable has nothing to do with a pooler.</summary>
     private static string? GetIgnoreReason(string name, string? file)
     {
-        var bare = name.StartsWith(s_prefixes[0], StringComparison.Ordinal) ? name[s_prefixes[0].Length..] : name;
-        var setting = bare is "USER" or "CONFFILE" ? null : SettingsTable.Find(bare.ToLowerInvariant());
+        var unprefixed = name.StartsWith(s_prefixes[0], StringComparison.Ordinal) ? name[s_prefixes[0].Length..] : name;
+        var setting = unprefixed is "USER" or "CONFFILE" ? null : SettingsTable.Find(unprefixed.ToLowerInvariant());
         var isImageVariable =
             s_prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
-            || s_databases.Contains(VariableEntries.WithoutFileSuffix(name));
+            || s_databaseVariables.Contains(VariableEntries.WithoutFileSuffix(name));
         return name switch
         {
             "PGBOUNCER_EXTRA_FLAGS" => "for --verbose, set DCP_VERBOSE=1",

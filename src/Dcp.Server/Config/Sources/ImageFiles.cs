@@ -12,7 +12,7 @@ internal static class ImageFiles
     internal const string BitnamiDirectory = "/bitnami/pgbouncer/conf/";
 
     private const string DcpConfigFile = DcpDirectory + "dcp.ini";
-    private const string Example = "/usr/share/doc/dcp/examples/dcp.ini";
+    private const string ExampleConfigFile = "/usr/share/doc/dcp/examples/dcp.ini";
     private const string EdoburuConfigFile = EdoburuDirectory + "pgbouncer.ini";
     private const string BitnamiConfigFile = BitnamiDirectory + "pgbouncer.ini";
 
@@ -31,7 +31,7 @@ internal static class ImageFiles
         if (
             requested is null
             && Path.Exists(root + DcpConfigFile)
-            && ReadText(root + DcpConfigFile) != ReadText(root + Example)
+            && ReadText(root + DcpConfigFile) != ReadText(root + ExampleConfigFile)
         )
             return root + DcpConfigFile;
         if (Array.Find([root + EdoburuConfigFile, root + BitnamiConfigFile], Path.Exists) is { } mounted)

@@ -10,7 +10,7 @@ namespace Dcp.Server.Config;
 internal sealed class VariableEntries(EnvironmentVariables variables, ProblemList problems)
 {
     private readonly OrderedDictionary<(string Section, string Name), IniEntry> _entries = new();
-    private readonly Dictionary<string, Variable?> _read = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Variable?> _readVariables = new(StringComparer.Ordinal);
     private readonly List<string> _files = [];
 
     internal EnvironmentVariables Variables => variables;
@@ -25,15 +25,17 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
 
     internal IEnumerable<IniEntry> All => _entries.Values;
 
-    /// <summary>The users that variables name. Those of auth_file come first.</summary>
+    /// <summary>The users that variables name. Users in auth_file take precedence.</summary>
     internal UserList Users { get; private set; } = UserList.Empty;
 
     /// <summary>The files that variables were read from.</summary>
     internal IReadOnlyList<string> Files => _files;
 
     /// <summary>The names of the variables that have not been asked for.</summary>
-    internal IEnumerable<string> Unread =>
-        variables.Names.Where(name => !_read.ContainsKey(name) && !_read.ContainsKey(WithoutFileSuffix(name)));
+    internal IEnumerable<string> UnreadNames =>
+        variables.Names.Where(name =>
+            !_readVariables.ContainsKey(name) && !_readVariables.ContainsKey(WithoutFileSuffix(name))
+        );
 
     internal static string WithoutFileSuffix(string name) =>
         name.EndsWith(EnvironmentVariables.FileSuffix, StringComparison.Ordinal)
@@ -123,8 +125,8 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
 
     private Variable? ReadOnce(string name)
     {
-        if (!_read.TryGetValue(name, out var variable))
-            _read[name] = variable = ReadValueOrFile(name);
+        if (!_readVariables.TryGetValue(name, out var variable))
+            _readVariables[name] = variable = ReadValueOrFile(name);
         return variable;
     }
 
@@ -142,7 +144,7 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
 
         if (TextFile.Read(path, TextFile.MaxUserListSize, out _, out var error) is not { } text)
         {
-            // A value that is no whole path may be the secret itself, in the wrong variable.
+            // A value that is not an absolute path may be the secret itself, so it is not shown.
             problems.Error(
                 at,
                 Path.IsPathRooted(path) ? $"{path}: {error}" : "cannot read the file named by this variable"

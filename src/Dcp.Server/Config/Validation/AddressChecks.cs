@@ -8,10 +8,10 @@ internal sealed class AddressChecks
 {
     private readonly Dictionary<BindAddress, string> _owners = [];
 
-    /// <summary>The owner of all addresses with a port, for each family.</summary>
+    /// <summary>The owner of the wildcard address, by family and port.</summary>
     private readonly Dictionary<(AddressFamily Family, int Port), string> _wildcardOwners = [];
 
-    /// <summary>The first owner of an address with a port, for each family.</summary>
+    /// <summary>The first owner of any address, by family and port.</summary>
     private readonly Dictionary<(AddressFamily Family, int Port), string> _firstOwners = [];
 
     private readonly ProblemList _problems;
@@ -31,20 +31,20 @@ internal sealed class AddressChecks
 
         foreach (var address in config.Addresses.Values)
             checks.Check(address.Address, address.Title, address.Owners[0].At, ProblemSeverity.Error);
-        foreach (var bind in config.Web?.Listen ?? [])
+        foreach (var bind in config.Web?.ListenAddresses ?? [])
             checks.Check(bind, "[web]", config.Web!.At, ProblemSeverity.Fault);
     }
 
-    /// <param name="severity">Of an address that is listed twice. One that another address includes only means that dcp
-    /// cannot listen there.</param>
+    /// <param name="severity">The severity for an exact duplicate. An overlap with a wildcard address is always a
+    /// fault.</param>
     private void Check(BindAddress address, string owner, Position at, ProblemSeverity severity)
     {
         var isDuplicate = _owners.ContainsKey(address);
-        if (Add(address, owner) is { } other)
+        if (Add(address, owner) is { } existingOwner)
             _problems.Add(
                 isDuplicate ? severity : ProblemSeverity.Fault,
                 at,
-                $"{owner}: {address} is already used by {other}"
+                $"{owner}: {address} is already used by {existingOwner}"
             );
     }
 
@@ -55,18 +55,18 @@ internal sealed class AddressChecks
             return _owners[address];
         if (address.IsUnix)
             return null;
-        string? other = null;
+        string? existingOwner = null;
         foreach (var family in GetFamilies(address.Host))
         {
             var key = (family, address.Port);
             var isWildcard = address.Host is "*" or "0.0.0.0" or "::";
-            other ??= (isWildcard ? _firstOwners : _wildcardOwners).GetValueOrDefault(key);
+            existingOwner ??= (isWildcard ? _firstOwners : _wildcardOwners).GetValueOrDefault(key);
             if (isWildcard)
                 _wildcardOwners.TryAdd(key, owner);
             _firstOwners.TryAdd(key, owner);
         }
 
-        return other;
+        return existingOwner;
     }
 
     private static AddressFamily[] GetFamilies(string host) =>

@@ -8,8 +8,8 @@ internal static class ClusterChecks
         var settings = config.GetSettings(database, database.User);
         if (settings.LimitScope == LimitScope.Node)
             return;
-        var nodes = config.ClusterSize;
-        if (nodes < 2)
+        var nodeCount = config.ClusterSize;
+        if (nodeCount < 2)
         {
             problems.Error(
                 "scope=cluster (or limit_scope) requires a [cluster] section that lists the nodes ('node NAME = "
@@ -23,30 +23,30 @@ internal static class ClusterChecks
             problems.Warning("reserve_pool_size has no effect with scope=cluster");
 
         void CheckLimit(string limit, int value) =>
-            Check(problems.At, $"{problems.Name}: {limit}", value, nodes, problems.All);
+            Check(problems.At, $"{problems.Name}: {limit}", value, nodeCount, problems.All);
     }
 
     /// <summary>Checks the shared limits of users, whose pools may be in any database.</summary>
     internal static void CheckUsers(DcpConfig config, ProblemList problems)
     {
-        var nodes = config.ClusterNodes.Count;
+        var nodeCount = config.ClusterNodes.Count;
         var areShared =
-            nodes > 1 && config.Entries.Any(database => config.GetSettings(database).LimitScope != LimitScope.Node);
+            nodeCount > 1 && config.Entries.Any(database => config.GetSettings(database).LimitScope != LimitScope.Node);
         if (!areShared)
             return;
         foreach (var user in config.Users.Values.Where(user => user.Overrides.Has("pool_size")))
         {
             var size = config.GetSettings(null, user.Name).DefaultPoolSize;
-            Check(user.At, $"the pool size of user \"{user.Name}\"", size, nodes, problems);
+            Check(user.At, $"the pool size of user \"{user.Name}\"", size, nodeCount, problems);
         }
     }
 
-    private static void Check(Position at, string limit, int value, int nodes, ProblemList problems)
+    private static void Check(Position at, string limit, int value, int nodeCount, ProblemList problems)
     {
-        if (value > 0 && value < nodes)
+        if (value > 0 && value < nodeCount)
             problems.Error(
                 at,
-                $"{limit} ({value}) is less than the number of nodes ({nodes}); with scope=cluster, each node needs at "
+                $"{limit} ({value}) is less than the number of nodes ({nodeCount}); with scope=cluster, each node needs at "
                     + "least one connection"
             );
     }

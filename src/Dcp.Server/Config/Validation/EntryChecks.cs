@@ -27,7 +27,7 @@ internal static class EntryChecks
         LoopChecks.Check(config, database, problems);
         CheckLogin(config, database, problems);
         SizeChecks.CheckDatabase(config, database, problems);
-        foreach (var (application, entry) in database.ByApplication.Routes)
+        foreach (var (application, entry) in database.ApplicationRoutes.Routes)
         {
             if (!config.Databases.ContainsKey(entry))
                 problems.Error($"by_application routes \"{application}\" to \"{entry}\", which is not in [databases]");
@@ -84,14 +84,14 @@ internal static class EntryChecks
     private static void CheckUsers(DcpConfig config, ProblemList problems)
     {
         // There may be thousands of databases and users, so nothing here searches all of them for each one.
-        HashSet<string?> forced = [.. config.Entries.Select(database => database.User)];
+        HashSet<string?> forcedUsers = [.. config.Entries.Select(database => database.User)];
         var needsSecret =
             config.Pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
             && !string.IsNullOrEmpty(config.Pooler.AuthFile)
             && !GlobalChecks.UsesAuthQuery(config);
         foreach (var user in config.Users.Values)
         {
-            if (needsSecret && !config.Secrets.Contains(user.Name) && !forced.Contains(user.Name))
+            if (needsSecret && !config.Secrets.Contains(user.Name) && !forcedUsers.Contains(user.Name))
                 problems.Warning(user.At, $"user \"{user.Name}\" is not in auth_file and cannot log in");
             SizeChecks.CheckUser(config, user, problems);
         }

@@ -10,7 +10,7 @@ internal static class FrontendChecks
             var name = $"frontend \"{frontend.Name}\"";
             foreach (var server in frontend.Servers)
                 CheckServer(server, name, draft.Problems);
-            if (frontend.Servers.Count > 0 && frontend.Servers.All(server => server.Backup || server.Weight == 0))
+            if (frontend.Servers.Count > 0 && frontend.Servers.All(server => server.IsBackup || server.Weight == 0))
                 draft.Problems.Warning(frontend.At, $"{name}: every server is a backup or has weight 0");
             if (frontend.IdleTimeout == TimeSpan.Zero)
                 draft.Problems.Note(
@@ -29,9 +29,9 @@ internal static class FrontendChecks
     {
         if (check.IsEnabled && check.Timeout > check.Interval)
             problems.Note("check_timeout is longer than inter; the interval starts only when the previous check ends");
-        if (check.Expect is not null && check.Method.Kind != CheckKind.Query)
+        if (check.ExpectedValue is not null && check.Method.Kind != CheckKind.Query)
             problems.Warning("check_expect has no effect without check=query");
-        if (check.Status is not null && check.Method.Kind != CheckKind.Http)
+        if (check.ExpectedStatus is not null && check.Method.Kind != CheckKind.Http)
             problems.Warning("check_status has no effect without an HTTP check");
     }
 }

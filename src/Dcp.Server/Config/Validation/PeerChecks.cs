@@ -3,18 +3,18 @@ namespace Dcp.Server.Config.Validation;
 /// <summary>Checks the settings for peers that are found by DNS.</summary>
 internal static class PeerChecks
 {
-    private const string Name = "peer_dns_name";
+    private const string DnsNameSetting = "peer_dns_name";
 
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
         var pooler = config.Pooler;
         var dividePosition = draft.GetPosition("peer_divide_limit");
         if (pooler.PeerDnsName.Length > 0 && FindProblem(config, draft) is { } reason)
-            draft.Problems.Error(draft.GetPosition(Name), $"{Name} {reason}");
+            draft.Problems.Error(draft.GetPosition(DnsNameSetting), $"{DnsNameSetting} {reason}");
         if (!pooler.PeerDivideLimit)
             return;
         if (pooler.PeerDnsName.Length == 0)
-            draft.Problems.Error(dividePosition, $"peer_divide_limit requires {Name} to count the peers");
+            draft.Problems.Error(dividePosition, $"peer_divide_limit requires {DnsNameSetting} to count the peers");
         else if (HostGroup.CreateAll(config).All(group => group.GetLimit(pooler) == 0))
             draft.Problems.Warning(dividePosition, "peer_divide_limit has no effect without max_host_connections");
     }

@@ -13,13 +13,13 @@ internal static class SizeChecks
         WarnIfAbove("default_pool_size", settings.DefaultPoolSize, "max_user_connections", settings.MaxUserConnections);
         if (settings.ReservePoolSize == 0)
             return;
-        var (reserve, wait) = (settings.ReservePoolTimeout, settings.QueryWaitTimeout);
-        if (reserve == TimeSpan.Zero)
+        var (reserveTimeout, waitTimeout) = (settings.ReservePoolTimeout, settings.QueryWaitTimeout);
+        if (reserveTimeout == TimeSpan.Zero)
             problems.Warning(
                 draft.GetPosition("reserve_pool_timeout"),
                 "the reserve pool is never used: reserve_pool_timeout is 0"
             );
-        else if (wait > TimeSpan.Zero && reserve >= wait)
+        else if (waitTimeout > TimeSpan.Zero && reserveTimeout >= waitTimeout)
             problems.Warning(
                 draft.GetPosition("reserve_pool_timeout"),
                 "the reserve pool is never used: query_wait_timeout expires before reserve_pool_timeout"

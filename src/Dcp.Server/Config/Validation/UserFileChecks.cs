@@ -7,8 +7,8 @@ namespace Dcp.Server.Config.Validation;
 /// </summary>
 internal static class UserFileChecks
 {
-    private const string Certificate = "server_tls_cert_file";
-    private const string Key = "server_tls_key_file";
+    private const string CertificateSetting = "server_tls_cert_file";
+    private const string KeySetting = "server_tls_key_file";
 
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
@@ -16,23 +16,23 @@ internal static class UserFileChecks
         if (!UserFile.IsPerUser(pooler.ServerTlsCertFile))
         {
             draft.Problems.Error(
-                draft.GetPosition(Key),
-                $"{Key} contains %u but {Certificate} does not: use it in both or neither"
+                draft.GetPosition(KeySetting),
+                $"{KeySetting} contains %u but {CertificateSetting} does not: use it in both or neither"
             );
             return;
         }
         if (pooler.ServerTlsKeyFile.Length > 0 && !UserFile.IsPerUser(pooler.ServerTlsKeyFile))
         {
             draft.Problems.Error(
-                draft.GetPosition(Certificate),
-                $"{Certificate} contains %u but {Key} does not: use it in both or neither"
+                draft.GetPosition(CertificateSetting),
+                $"{CertificateSetting} contains %u but {KeySetting} does not: use it in both or neither"
             );
             return;
         }
         (string Setting, string File)[] files =
         [
-            (Certificate, pooler.ServerTlsCertFile),
-            (Key, pooler.ServerTlsKeyFile),
+            (CertificateSetting, pooler.ServerTlsCertFile),
+            (KeySetting, pooler.ServerTlsKeyFile),
         ];
         foreach (var (setting, file) in files.Where(named => named.File.Length > 0))
             CheckFolder(draft, setting, file);
@@ -59,7 +59,7 @@ internal static class UserFileChecks
         if (userFile is null)
             draft.Problems.Warning(
                 at,
-                $"user \"{user}\" cannot have a {setting}: a user name in a file name may contain {UserFile.Allowed}"
+                $"user \"{user}\" cannot have a {setting}: a user name in a file name may contain {UserFile.AllowedUserNames}"
             );
         else if (!File.Exists(userFile))
             draft.Problems.Warning(

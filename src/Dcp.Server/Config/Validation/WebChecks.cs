@@ -10,15 +10,15 @@ internal static class WebChecks
         if (config.Web is not { } web)
             return;
         var problems = draft.Problems;
-        foreach (var address in web.Listen.Where(address => !WebConfig.IsLocal(address)))
+        foreach (var address in web.ListenAddresses.Where(address => !WebConfig.IsLocal(address)))
         {
-            if (web.Users.Count == 0 && !web.Insecure.Contains(WebConfig.NoAuth))
+            if (web.Users.Count == 0 && !web.InsecureOptions.Contains(WebConfig.NoAuth))
                 problems.Error(
                     web.At,
                     $"[web]: {address} is reachable from other hosts without authentication; add a user or token, or "
                         + $"set insecure = {WebConfig.NoAuth}"
                 );
-            if (!web.HasTls && !web.Insecure.Contains(WebConfig.NoTls))
+            if (!web.HasTls && !web.InsecureOptions.Contains(WebConfig.NoTls))
                 problems.Error(
                     web.At,
                     $"[web]: {address} is reachable from other hosts without TLS; set tls_cert_file or insecure = "

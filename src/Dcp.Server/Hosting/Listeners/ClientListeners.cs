@@ -19,24 +19,24 @@ internal sealed class ClientListeners(
 {
     /// <summary>Only one caller at a time opens or closes listeners.</summary>
     private readonly SerialQueue _queue = new();
-    private readonly Dictionary<string, EndPoint> _desired = [];
-    private readonly HashSet<string> _unlinked = [];
-    private OpenListener[] _open = [];
+    private readonly Dictionary<string, EndPoint> _desiredEndPoints = [];
+    private readonly HashSet<string> _unlinkedNames = [];
+    private OpenListener[] _openListeners = [];
     private bool _hasUnresolvedNames;
 
-    internal IEnumerable<Listener> All => Volatile.Read(ref _open).Select(opened => opened.Listener);
+    internal IEnumerable<Listener> All => Volatile.Read(ref _openListeners).Select(opened => opened.Listener);
 
-    /// <param name="deferAccept">The listeners accept no clients before <see cref="Listener.Start"/>.</param>
+    /// <param name="startsPaused">The listeners accept no clients before <see cref="Listener.Start"/>.</param>
     /// <exception cref="SocketException">A required address is not available.</exception>
-    internal async Task StartAsync(bool deferAccept, ListenFailures failures)
+    internal async Task StartAsync(bool startsPaused, ListenFailures failures)
     {
         var activated = ActivatedSockets.Adopt();
         if (activated.Count == 0)
             await ResolveAsync(failures);
 
-        // Sockets from the service manager are its own responsibility.
-        foreach (var endPoint in activated.Concat(_desired.Values))
-            Listen(endPoint, failures, deferAccept);
+        // Sockets from the service manager are not repaired by dcp.
+        foreach (var endPoint in activated.Concat(_desiredEndPoints.Values))
+            Listen(endPoint, failures, startsPaused);
     }
 
     /// <summary>Permanently closes these listeners. Connected clients stay.</summary>
@@ -44,15 +44,15 @@ internal sealed class ClientListeners(
     internal Task CloseAsync(Func<Listener, bool> filter, bool keepSockets) =>
         _queue.RunAsync(async () =>
         {
-            foreach (var (name, listener) in _open.Where(opened => filter(opened.Listener)))
+            foreach (var (name, listener) in _openListeners.Where(opened => filter(opened.Listener)))
             {
-                _desired.Remove(name);
+                _desiredEndPoints.Remove(name);
                 await (keepSockets ? listener.HandOffAsync() : listener.UnbindAsync());
             }
 
             // Missing addresses are not tried again either.
-            foreach (var name in _desired.Keys.Except(_open.Select(opened => opened.Name)).ToArray())
-                _desired.Remove(name);
+            foreach (var name in _desiredEndPoints.Keys.Except(_openListeners.Select(opened => opened.Name)).ToArray())
+                _desiredEndPoints.Remove(name);
             _hasUnresolvedNames = false;
         });
 
@@ -68,28 +68,28 @@ internal sealed class ClientListeners(
             if (_hasUnresolvedNames)
                 await ResolveAsync(failures);
             await CloseUnlinkedAsync();
-            foreach (var name in _desired.Keys.Except(_open.Select(opened => opened.Name)).ToArray())
-                Listen(_desired[name], failures, deferAccept: false);
+            foreach (var name in _desiredEndPoints.Keys.Except(_openListeners.Select(opened => opened.Name)).ToArray())
+                Listen(_desiredEndPoints[name], failures, startsPaused: false);
         });
 
     /// <summary>
-    /// Closes a Unix socket whose file is gone, as no client can connect any more. The file has to be missing twice,
-    /// because a process that was taken over removes it at its end, and it is then restored.
+    /// Closes a Unix socket whose file is gone, as no client can connect any more. The file has to be missing at two
+    /// checks in a row, because a process that was taken over removes it at its end, and it is then restored.
     /// </summary>
     private async Task CloseUnlinkedAsync()
     {
-        foreach (var (name, listener) in _open)
+        foreach (var (name, listener) in _openListeners)
         {
-            if (!_desired.ContainsKey(name) || !IsUnlinked(listener))
+            if (!_desiredEndPoints.ContainsKey(name) || !IsUnlinked(listener))
             {
-                _unlinked.Remove(name);
+                _unlinkedNames.Remove(name);
             }
-            else if (!_unlinked.Add(name))
+            else if (!_unlinkedNames.Add(name))
             {
                 log.Warn($"{name} was deleted, recreating it");
                 await listener.HandOffAsync();
-                Volatile.Write(ref _open, [.. _open.Where(other => other.Listener != listener)]);
-                _unlinked.Remove(name);
+                Volatile.Write(ref _openListeners, [.. _openListeners.Where(other => other.Listener != listener)]);
+                _unlinkedNames.Remove(name);
             }
         }
     }
@@ -97,15 +97,15 @@ internal sealed class ClientListeners(
     private async Task ResolveAsync(ListenFailures failures)
     {
         foreach (var endPoint in await ListenAddresses.GetEndPointsAsync(settings(), failures))
-            _desired.TryAdd(InheritedSockets.GetKey(endPoint), endPoint);
+            _desiredEndPoints.TryAdd(InheritedSockets.GetKey(endPoint), endPoint);
         _hasUnresolvedNames = failures.HasUnresolvedNames;
     }
 
     /// <summary>A listener is missing, or has a file that may be missing.</summary>
     internal bool MayNeedRepair =>
         _hasUnresolvedNames
-        || _desired.Count > _open.Length
-        || Array.Exists(_open, opened => opened.Listener.LocalEndPoint is UnixDomainSocketEndPoint);
+        || _desiredEndPoints.Count > _openListeners.Length
+        || Array.Exists(_openListeners, opened => opened.Listener.LocalEndPoint is UnixDomainSocketEndPoint);
 
     internal static bool IsUnlinked(Listener listener) =>
         listener.LocalEndPoint is UnixDomainSocketEndPoint endPoint
@@ -113,18 +113,18 @@ internal sealed class ClientListeners(
         && path[0] is not ('\0' or '@')
         && !File.Exists(path);
 
-    private void Listen(EndPoint endPoint, ListenFailures failures, bool deferAccept)
+    private void Listen(EndPoint endPoint, ListenFailures failures, bool startsPaused)
     {
         try
         {
-            var options = InheritedSockets.Apply(endPoint, Pooler.ListenOptions(settings())) with
+            var options = InheritedSockets.Apply(endPoint, Pooler.GetListenOptions(settings())) with
             {
-                StartsPaused = deferAccept,
-                UsesReserve = endPoint is UnixDomainSocketEndPoint,
+                StartsPaused = startsPaused,
+                UsesDescriptorReserve = endPoint is UnixDomainSocketEndPoint,
             };
             var listener = transport.Listen(endPoint, options, accept);
             var name = InheritedSockets.GetKey(endPoint);
-            Volatile.Write(ref _open, [.. _open, new OpenListener(name, listener)]);
+            Volatile.Write(ref _openListeners, [.. _openListeners, new OpenListener(name, listener)]);
             _ = log.Problems.Resolve(ProblemKind.Listen, name);
             log.Listening($"{listener.LocalEndPoint}");
         }

@@ -6,28 +6,32 @@ using Dcp.Server.Session;
 namespace Dcp.Server.Hosting;
 
 /// <summary>
-/// An address that entries of [databases] have of their own. Its listener stays open while any entry names the address,
-/// so a reload can move it from one entry to another without losing a client.
+/// Owns the listener of a dedicated address of [databases] entries. Its listener stays open while any entry names the
+/// address, so a reload can move it from one entry to another without losing a client.
 /// </summary>
-internal sealed class EntryListener(EntryAddress names, SessionHost host) : IListenerOwner
+internal sealed class EntryListener(EntryAddress entryAddress, SessionHost host) : IListenerOwner
 {
-    /// <summary>The last names of the address. A client that came just before its end still gets its entry.</summary>
-    private EntryAddress _names = names;
+    /// <summary>
+    /// The address as last configured, so that a client accepted just before its removal still gets its entry.
+    /// </summary>
+    private EntryAddress _lastEntryAddress = entryAddress;
     private Func<string, string?>? _findEntry;
 
-    internal BindAddress Address { get; } = names.Address;
+    internal BindAddress Address { get; } = entryAddress.Address;
 
-    public string Title => Names.Title;
+    public string Title => CurrentEntryAddress.Title;
 
-    private EntryAddress Names =>
-        host.Registry.Config.Addresses.TryGetValue(Address, out var now) ? _names = now : _names;
+    private EntryAddress CurrentEntryAddress =>
+        host.Registry.Config.Addresses.TryGetValue(Address, out var current)
+            ? _lastEntryAddress = current
+            : _lastEntryAddress;
 
     public IReadOnlyList<BindAddress> Binds => [Address];
 
-    public ListenSettings ListenOptions => Pooler.ListenOptions(host.Settings);
+    public ListenSettings ListenOptions => Pooler.GetListenOptions(host.Settings);
 
     public List<Listener> Listeners { get; } = [];
 
     public void Accept(Connection connection) =>
-        host.Accept(connection, _findEntry ??= requested => Names.Find(requested));
+        host.Accept(connection, _findEntry ??= requested => CurrentEntryAddress.Find(requested));
 }

@@ -17,35 +17,35 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
 {
     /// <summary>Only one caller at a time opens or closes listeners.</summary>
     private readonly SerialQueue _queue = new();
-    private HashSet<string> _missing = [];
-    private HashSet<Listener> _unlinked = [];
-    private bool _hasEnded;
-    private volatile EntryListener[] _entries = [];
+    private HashSet<string> _missingAddresses = [];
+    private HashSet<Listener> _unlinkedListeners = [];
+    private bool _isClosed;
+    private volatile EntryListener[] _entryListeners = [];
 
     private PoolerLog Log => host.Log;
 
-    private IEnumerable<IListenerOwner> Owners => frontends.All.Concat<IListenerOwner>(_entries);
+    private IEnumerable<IListenerOwner> Owners => frontends.All.Concat<IListenerOwner>(_entryListeners);
 
     internal IEnumerable<Listener> All => Owners.SelectMany(owner => owner.Listeners);
 
-    /// <summary>dcp listens on this address of entries.</summary>
+    /// <summary>Returns true if dcp listens on this address from a [databases] entry.</summary>
     internal bool IsOpen(BindAddress address) =>
-        Array.Exists(_entries, entry => entry.Address == address && entry.Listeners.Count > 0);
+        Array.Exists(_entryListeners, entry => entry.Address == address && entry.Listeners.Count > 0);
 
     /// <summary>Opens the listeners of all owners.</summary>
-    /// <param name="deferAccept">The listeners accept no clients before <see cref="Listener.Start"/>.</param>
+    /// <param name="startsPaused">The listeners accept no clients before <see cref="Listener.Start"/>.</param>
     /// <param name="failures">Receives the addresses that are not available.</param>
-    internal async Task StartAsync(DcpConfig config, bool deferAccept, ListenFailures failures)
+    internal async Task StartAsync(DcpConfig config, bool startsPaused, ListenFailures failures)
     {
         Apply(config);
-        var others = failures.Missing.Count;
+        var earlierMissingCount = failures.MissingAddresses.Count;
         foreach (var owner in Owners)
         {
             foreach (var endPoint in await ResolveAsync(owner.Title, owner.Binds, failures))
-                Open(owner, endPoint, failures, deferAccept);
+                Open(owner, endPoint, failures, startsPaused);
         }
 
-        _missing = [.. failures.Missing.Skip(others)];
+        _missingAddresses = [.. failures.MissingAddresses.Skip(earlierMissingCount)];
     }
 
     /// <summary>
@@ -65,25 +65,25 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
             })
             : Task.CompletedTask;
 
-    private bool HasMissing => Volatile.Read(ref _missing).Count > 0;
+    private bool HasMissing => Volatile.Read(ref _missingAddresses).Count > 0;
 
     /// <summary>There are Unix sockets, whose files may be deleted.</summary>
     internal bool HasUnixSockets { get; private set; }
 
     /// <summary>
-    /// Closes Unix sockets whose files are gone, for the same reason and as late as <see cref="ClientListeners"/>. True
+    /// Closes Unix sockets whose files are gone, after two checks in a row, like <see cref="ClientListeners"/>. True
     /// if there were any.
     /// </summary>
     private async Task<bool> CloseUnlinkedAsync()
     {
-        var before = _unlinked;
-        _unlinked = [.. All.Where(ClientListeners.IsUnlinked)];
+        var previouslyUnlinked = _unlinkedListeners;
+        _unlinkedListeners = [.. All.Where(ClientListeners.IsUnlinked)];
         var hasClosed = false;
         foreach (var owner in Owners)
         {
             foreach (
                 var listener in owner
-                    .Listeners.Where(item => _unlinked.Contains(item) && before.Contains(item))
+                    .Listeners.Where(item => _unlinkedListeners.Contains(item) && previouslyUnlinked.Contains(item))
                     .ToArray()
             )
             {
@@ -105,7 +105,7 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     private Task CloseAllAsync(Func<Listener, ValueTask> close) =>
         _queue.RunAsync(async () =>
         {
-            (_missing, _hasEnded) = ([], true);
+            (_missingAddresses, _isClosed) = ([], true);
             foreach (var owner in Owners)
             {
                 foreach (var listener in owner.Listeners.ToArray())
@@ -129,7 +129,7 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
             if (Target.FromSocketPath(bind.Host).SocketEndPoint is { } socket)
                 endPoints.Add(socket);
             else if (bind.Host == "*")
-                endPoints.AddRange(ListenAddresses.Any.Select(any => new IPEndPoint(any, bind.Port)));
+                endPoints.AddRange(ListenAddresses.WildcardAddresses.Select(any => new IPEndPoint(any, bind.Port)));
             else if (IPAddress.TryParse(bind.Host, out var address))
                 endPoints.Add(new IPEndPoint(address, bind.Port));
             else
@@ -158,8 +158,8 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     private IEnumerable<IListenerOwner> Apply(DcpConfig config)
     {
         var (_, removed) = frontends.Configure(config.Frontends);
-        var before = _entries.ToDictionary(entry => entry.Address);
-        _entries =
+        var before = _entryListeners.ToDictionary(entry => entry.Address);
+        _entryListeners =
         [
             .. config.Addresses.Values.Select(names =>
                 before.Remove(names.Address, out var kept) ? kept : new EntryListener(names, host)
@@ -171,7 +171,7 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     /// <param name="removedOwners">Owners that a new configuration no longer has; null if it has not changed.</param>
     private async Task OpenMissingAsync(Action<string> warn, IReadOnlyList<IListenerOwner>? removedOwners)
     {
-        if (_hasEnded)
+        if (_isClosed)
             return;
         HashSet<string> missing = [];
         List<(IListenerOwner Owner, IReadOnlyList<EndPoint> Wanted, ListenFailures Lost)> all = [];
@@ -187,34 +187,38 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
 
         if (removedOwners is not null)
         {
-            HashSet<EndPoint> kept = [.. all.SelectMany(item => item.Wanted)];
+            HashSet<EndPoint> allEndPoints = [.. all.SelectMany(item => item.Wanted)];
             foreach (var owner in removedOwners)
-                await CloseAsync(owner, [], kept);
+                await CloseAsync(owner, [], allEndPoints);
             foreach (var (owner, desired, _) in all.Where(item => !item.Lost.HasUnresolvedNames))
-                await CloseAsync(owner, desired, kept);
+                await CloseAsync(owner, desired, allEndPoints);
         }
 
         foreach (var (owner, desired, failures) in all)
         {
             foreach (var endPoint in desired.Except(owner.Listeners.Select(listener => listener.LocalEndPoint)))
                 Open(owner, endPoint, failures);
-            missing.UnionWith(failures.Missing);
+            missing.UnionWith(failures.MissingAddresses);
         }
 
         // Addresses that are no longer configured do not count as problems.
-        foreach (var name in _missing.Except(missing))
+        foreach (var name in _missingAddresses.Except(missing))
             _ = Log.Problems.Resolve(ProblemKind.Listen, name);
-        _missing = missing;
+        _missingAddresses = missing;
     }
 
     /// <summary>Closes the listeners of an owner at addresses that it no longer has.</summary>
-    /// <param name="kept">The addresses of all owners. One of them may get the address now.</param>
-    private static async Task CloseAsync(IListenerOwner owner, IReadOnlyList<EndPoint> desired, HashSet<EndPoint> kept)
+    /// <param name="allEndPoints">The addresses of all owners. One of them may get the address now.</param>
+    private static async Task CloseAsync(
+        IListenerOwner owner,
+        IReadOnlyList<EndPoint> desired,
+        HashSet<EndPoint> allEndPoints
+    )
     {
         foreach (var listener in owner.Listeners.Where(item => !desired.Contains(item.LocalEndPoint)).ToArray())
         {
             await (
-                kept.Contains(listener.LocalEndPoint)
+                allEndPoints.Contains(listener.LocalEndPoint)
                     ? InheritedSockets.LeaveOpenAsync(listener)
                     : listener.UnbindAsync()
             );
@@ -222,11 +226,11 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
         }
     }
 
-    private void Open(IListenerOwner owner, EndPoint endPoint, ListenFailures failures, bool deferAccept = false)
+    private void Open(IListenerOwner owner, EndPoint endPoint, ListenFailures failures, bool startsPaused = false)
     {
         try
         {
-            var settings = InheritedSockets.Apply(endPoint, owner.ListenOptions) with { StartsPaused = deferAccept };
+            var settings = InheritedSockets.Apply(endPoint, owner.ListenOptions) with { StartsPaused = startsPaused };
             var listener = transport.Listen(endPoint, settings, owner.Accept);
             _ = Log.Problems.Resolve(ProblemKind.Listen, InheritedSockets.GetKey(endPoint));
             owner.Listeners.Add(listener);

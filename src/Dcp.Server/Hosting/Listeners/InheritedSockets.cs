@@ -11,24 +11,26 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal static class InheritedSockets
 {
-    internal const string Variable = "DCP_LISTEN";
+    internal const string ListenVariable = "DCP_LISTEN";
 
     private static readonly Lock s_lock = new();
 
-    /// <summary>Those whose files belong to this process.</summary>
-    private static readonly HashSet<string> s_takenOver = [];
-    private static readonly Dictionary<string, int> s_byAddress = Parse(Environment.GetEnvironmentVariable(Variable));
+    /// <summary>The sockets whose files belong to this process.</summary>
+    private static readonly HashSet<string> s_takenOverKeys = [];
+    private static readonly Dictionary<string, int> s_byAddress = Parse(
+        Environment.GetEnvironmentVariable(ListenVariable)
+    );
 
     /// <summary>
     /// Adds a socket of the process that is being taken over. It now belongs to this process, or still to the service
     /// manager.
     /// </summary>
-    internal static void TakeOver(ITakeoverReceiver from, (string GetKey, int Descriptor) listener)
+    internal static void TakeOver(ITakeoverReceiver from, (string Name, int Descriptor) listener)
     {
-        if (from.ActivatedSockets.Contains(listener.GetKey))
+        if (from.ActivatedSockets.Contains(listener.Name))
             ActivatedSockets.Add(listener.Descriptor);
         else
-            TakeOver(listener.GetKey, listener.Descriptor);
+            TakeOver(listener.Name, listener.Descriptor);
     }
 
     /// <summary>Adds a socket of the process that is being taken over. Its file now belongs to this process.</summary>
@@ -37,7 +39,7 @@ internal static class InheritedSockets
         lock (s_lock)
         {
             s_byAddress[name] = descriptor;
-            s_takenOver.Add(name);
+            s_takenOverKeys.Add(name);
         }
     }
 
@@ -64,13 +66,13 @@ internal static class InheritedSockets
     {
         lock (s_lock)
         {
-            foreach (var name in s_takenOver)
+            foreach (var name in s_takenOverKeys)
             {
                 if (s_byAddress.Remove(name, out var descriptor))
                     DescriptorChannel.Close(descriptor);
             }
 
-            s_takenOver.Clear();
+            s_takenOverKeys.Clear();
         }
     }
 
@@ -93,7 +95,7 @@ internal static class InheritedSockets
             return settings with
             {
                 Descriptor = s_byAddress.Remove(name, out var descriptor) ? descriptor : null,
-                OwnsFile = s_takenOver.Remove(name),
+                OwnsFile = s_takenOverKeys.Remove(name),
             };
         }
     }

@@ -9,7 +9,7 @@ namespace Dcp.Server.Hosting;
 
 /// <param name="At">Its place in the file.</param>
 /// <param name="GetSettings">How to listen. Throws if the group of Unix sockets does not exist.</param>
-/// <param name="FindAsync">Finds its addresses. Names that cannot be resolved are lost.</param>
+/// <param name="FindAsync">Resolves its addresses, and reports names that cannot be resolved as failures.</param>
 internal sealed record ListenOwner(
     Position At,
     Func<ListenSettings> GetSettings,
@@ -33,16 +33,16 @@ internal static class ListenAddresses
                 () => Frontend.GetListenOptions(frontend),
                 failures => ExtraListeners.ResolveAsync(Frontend.FormatTitle(frontend), frontend.Binds, failures)
             );
-        foreach (var (bind, names) in config.Addresses)
-            yield return new ListenOwner(names.Owners[0].At, DefaultSettings, failures =>
-                ExtraListeners.ResolveAsync(names.Title, [bind], failures)
+        foreach (var (bind, entryAddress) in config.Addresses)
+            yield return new ListenOwner(entryAddress.Owners[0].At, DefaultSettings, failures =>
+                ExtraListeners.ResolveAsync(entryAddress.Title, [bind], failures)
             );
 
-        ListenSettings DefaultSettings() => Pooler.ListenOptions(config.Pooler);
+        ListenSettings DefaultSettings() => Pooler.GetListenOptions(config.Pooler);
     }
 
     /// <summary>The addresses for <c>*</c>. A host may have no IPv6.</summary>
-    internal static IReadOnlyList<IPAddress> Any { get; } =
+    internal static IReadOnlyList<IPAddress> WildcardAddresses { get; } =
         Socket.OSSupportsIPv6 ? [IPAddress.Any, IPAddress.IPv6Any] : [IPAddress.Any];
 
     /// <summary>The addresses of listen_addr, listen_port and unix_socket_dir.</summary>
@@ -57,7 +57,7 @@ internal static class ListenAddresses
         {
             if (name == "*")
             {
-                foreach (var any in Any)
+                foreach (var any in WildcardAddresses)
                     Add(name, any);
             }
             else if (IPAddress.TryParse(name, out var address))

@@ -23,7 +23,7 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     internal bool IsRunning { private get; init; }
 
     /// <summary>Addresses and names that may become available later.</summary>
-    internal List<string> Missing { get; } = [];
+    internal List<string> MissingAddresses { get; } = [];
 
     /// <summary>A name could not be resolved, so there may be more addresses.</summary>
     internal bool HasUnresolvedNames { get; private set; }
@@ -66,13 +66,13 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
 
     private void AddMissing(SocketError error, string subject, string text)
     {
-        Missing.Add(subject);
+        MissingAddresses.Add(subject);
         _ = Problems?.Add(ProblemKind.Listen, subject, text);
         Add(error, text, Problems is null ? "" : "; retrying every second");
     }
 
-    /// <summary>Throws if no address is left to listen on.</summary>
-    /// <exception cref="SocketException">Addresses were lost, and there are no others.</exception>
+    /// <summary>Throws if any address has failed. Call this when no listener is open.</summary>
+    /// <exception cref="SocketException">An address has failed.</exception>
     internal void ThrowIfAny()
     {
         if (_messages.Count > 0)

@@ -14,11 +14,11 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObserver, ILogOutput
 {
-    private static readonly byte[] s_process = Encoding.ASCII.GetBytes($" UTC [{Environment.ProcessId}] ");
+    private static readonly byte[] s_pidBytes = Encoding.ASCII.GetBytes($" UTC [{Environment.ProcessId}] ");
 
     private readonly TimeProvider _clock;
     private readonly LogFormat _format;
-    private readonly LogSink? _everyLine;
+    private readonly LogSink? _stderrIfEnabled;
     private readonly LogSink _stderr;
     private readonly bool _keepsFileOpen;
     private volatile LogSink? _file;
@@ -42,7 +42,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
         _format = format;
         Problems = new Problems(clock);
         _stderr = new LogSink(new LogFileWriter(null), this);
-        _everyLine = toStderr ? _stderr : null;
+        _stderrIfEnabled = toStderr ? _stderr : null;
         _keepsFileOpen = keepsFileOpen;
         _file = Open(file);
     }
@@ -94,7 +94,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
                 ? JsonLine.Format(now, GetLevelName(logLevel), eventId.Id, message, state, exception)
                 : FormatTextLine(now, logLevel, text);
         var isRoutine = eventId.Id is PoolerLog.LoginEvent or PoolerLog.CloseEvent;
-        _everyLine?.Write(line, isRoutine);
+        _stderrIfEnabled?.Write(line, isRoutine);
         _file?.Write(line, isRoutine);
         SendToSyslog(logLevel, now, text);
     }
@@ -103,20 +103,20 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
 
     /// <summary>One caller at a time.</summary>
     /// <inheritdoc/>
-    public void Configure(PoolerSettings before, PoolerSettings now)
+    public void Configure(PoolerSettings oldSettings, PoolerSettings newSettings)
     {
-        if (now.Verbose != before.Verbose)
-            Verbose = now.Verbose;
+        if (newSettings.Verbose != oldSettings.Verbose)
+            Verbose = newSettings.Verbose;
         var (file, syslog) = (_file, Syslog);
-        if (now.LogFile != (file?.Name ?? ""))
+        if (newSettings.LogFile != (file?.Name ?? ""))
         {
-            _file = Open(now.LogFile);
+            _file = Open(newSettings.LogFile);
             _previousFile = file;
             file?.Dispose();
             _ = Problems.Resolve(ProblemKind.Log, file?.Name ?? "");
         }
 
-        (string, string)? name = now.Syslog ? (now.SyslogIdent, now.SyslogFacility) : null;
+        (string, string)? name = newSettings.Syslog ? (newSettings.SyslogIdent, newSettings.SyslogFacility) : null;
         if (name == syslog?.Name)
             return;
         Volatile.Write(ref _syslog, name is var (ident, facility) ? new Syslog(ident, facility) : null);
@@ -128,7 +128,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     {
         if (string.IsNullOrEmpty(file))
             return null;
-        LogSink opened = new(new LogFileWriter(file, isBrief: !_keepsFileOpen), this);
+        LogSink opened = new(new LogFileWriter(file, closesAfterWrite: !_keepsFileOpen), this);
         opened.Reopen();
         _stderr.Flush();
         return opened;
@@ -189,7 +189,9 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
             ? JsonLine.Format(now, GetLevelName(LogLevel.Warning), 0, text, null, null)
             : FormatTextLine(now, LogLevel.Warning, text);
 
-    /// <summary>Each login has two of these, so it avoids custom formats, which are interpreted each time.</summary>
+    /// <summary>
+    /// Formats a text line. Each connection logs two, so this avoids custom date formats, which are slow.
+    /// </summary>
     private static byte[] FormatTextLine(DateTimeOffset now, LogLevel level, string text)
     {
         Span<byte> iso = stackalloc byte[32];
@@ -197,11 +199,11 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
         iso["yyyy-MM-dd".Length] = (byte)' ';
         var time = iso[.."yyyy-MM-dd HH:mm:ss.fff".Length];
         var rest = string.Concat(GetLevelName(level), " ", text.Replace("\n", "\n\t", StringComparison.Ordinal), "\n");
-        var head = time.Length + s_process.Length;
-        var line = new byte[head + Encoding.UTF8.GetByteCount(rest)];
+        var prefixLength = time.Length + s_pidBytes.Length;
+        var line = new byte[prefixLength + Encoding.UTF8.GetByteCount(rest)];
         time.CopyTo(line);
-        s_process.CopyTo(line, time.Length);
-        Encoding.UTF8.GetBytes(rest, line.AsSpan(head));
+        s_pidBytes.CopyTo(line, time.Length);
+        Encoding.UTF8.GetBytes(rest, line.AsSpan(prefixLength));
         return line;
     }
 

@@ -10,8 +10,8 @@ namespace Dcp.Server.Hosting;
 /// thread.
 /// </summary>
 /// <param name="path">The file; null for standard error.</param>
-/// <param name="isBrief">The file is only open while lines are written, so that it can be moved away.</param>
-internal sealed class LogFileWriter(string? path, bool isBrief = false) : IDisposable
+/// <param name="closesAfterWrite">The file is only open while lines are written, so that it can be moved away.</param>
+internal sealed class LogFileWriter(string? path, bool closesAfterWrite = false) : IDisposable
 {
     private const int StandardError = 2;
     private const int WriteOnly = 1;
@@ -29,7 +29,7 @@ internal sealed class LogFileWriter(string? path, bool isBrief = false) : IDispo
     internal bool IsOpen => _file is not null;
 
     /// <summary>The file has to be opened, perhaps again.</summary>
-    internal bool IsStale { get; private set; } = path is not null;
+    internal bool NeedsReopen { get; private set; } = path is not null;
 
     /// <summary>
     /// Opens the file again, because it may have been moved. Until that succeeds, the old file is used.
@@ -39,13 +39,13 @@ internal sealed class LogFileWriter(string? path, bool isBrief = false) : IDispo
     {
         if (path is null)
             return;
-        IsStale = true;
+        NeedsReopen = true;
         var file = NativeFile.Open(path, WriteOnly | Create | Append | NativeFile.CloseOnExec, Mode);
         if (file.IsInvalid)
             throw new IOException($"cannot open {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
         _file?.Dispose();
         _file = file;
-        IsStale = false;
+        NeedsReopen = false;
         _hasPartialLine = false;
     }
 
@@ -55,7 +55,7 @@ internal sealed class LogFileWriter(string? path, bool isBrief = false) : IDispo
     internal void Write(ReadOnlySpan<byte> lines, out int written)
     {
         written = 0;
-        if (IsStale)
+        if (NeedsReopen)
         {
             try
             {
@@ -71,10 +71,10 @@ internal sealed class LogFileWriter(string? path, bool isBrief = false) : IDispo
             WriteAll("\n"u8, out _);
         _hasPartialLine = false;
         WriteAll(lines, out written);
-        if (!isBrief)
+        if (!closesAfterWrite)
             return;
         Dispose();
-        (_file, IsStale) = (null, true);
+        (_file, NeedsReopen) = (null, true);
     }
 
     public void Dispose() => _file?.Dispose();

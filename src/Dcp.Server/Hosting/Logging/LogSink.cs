@@ -14,7 +14,7 @@ internal sealed class LogSink : IDisposable
     /// <summary>Limit of waiting lines in bytes, enough for some thousand lines.</summary>
     private const int MaxQueuedBytes = 1 << 20;
 
-    /// <summary>Limit for several lines in one write. A pipe does not mix that much with another process's.</summary>
+    /// <summary>Limit for several lines in one write. Writes to a pipe are atomic up to this size (PIPE_BUF).</summary>
     private const int MaxWriteSize = 4096;
 
     /// <summary>
@@ -38,7 +38,7 @@ internal sealed class LogSink : IDisposable
     private List<byte[]> _queue = [];
     private int _queuedBytes;
     private long _lostLines;
-    private string _reason = "";
+    private string _lossReason = "";
     private volatile bool _isFailing;
     private bool _isWriting;
     private bool _isAsleep;
@@ -122,8 +122,8 @@ internal sealed class LogSink : IDisposable
     {
         for (var startedAt = Stopwatch.GetTimestamp(); !condition(); )
         {
-            var left = s_timeout - Stopwatch.GetElapsedTime(startedAt);
-            if (left <= TimeSpan.Zero || !Monitor.Wait(_lock, left))
+            var remaining = s_timeout - Stopwatch.GetElapsedTime(startedAt);
+            if (remaining <= TimeSpan.Zero || !Monitor.Wait(_lock, remaining))
                 return;
         }
     }
@@ -224,13 +224,13 @@ internal sealed class LogSink : IDisposable
         {
             if (lostLines > 0)
             {
-                var text = $"log lines lost here: {lostLines} ({_reason})";
+                var text = $"log lines lost here: {lostLines} ({_lossReason})";
                 _target.Write(_observer.FormatLine(text), out _);
                 Interlocked.Add(ref _lostLines, -lostLines);
             }
 
             _target.Write(_batch.WrittenSpan, out written);
-            if (!_isFailing || _target is { IsStale: true, IsOpen: true })
+            if (!_isFailing || _target is { NeedsReopen: true, IsOpen: true })
                 return;
             _isFailing = false;
             _observer.OnRecovered(this);
@@ -247,7 +247,7 @@ internal sealed class LogSink : IDisposable
 
     private void RecordLoss(string reason, int lines = 1)
     {
-        _reason = reason;
+        _lossReason = reason;
         _isFailing = true;
         Interlocked.Add(ref _lostLines, lines);
         _observer.OnLinesLost(this, reason, lines);

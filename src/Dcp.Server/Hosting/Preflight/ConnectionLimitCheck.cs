@@ -12,8 +12,8 @@ internal static class ConnectionLimitCheck
     /// <summary>PostgreSQL's default, without the connections reserved for superusers.</summary>
     private const int DefaultLimit = 97;
 
-    /// <summary>Number of connections for ordinary users.</summary>
-    private const string Sql = """
+    /// <summary>Queries the number of connections available to ordinary users.</summary>
+    private const string LimitSql = """
         SELECT sum(CASE name WHEN 'max_connections' THEN setting::int ELSE -setting::int END)
         FROM pg_catalog.pg_settings
         WHERE name IN ('max_connections', 'superuser_reserved_connections', 'reserved_connections')
@@ -28,18 +28,18 @@ internal static class ConnectionLimitCheck
         {
             if (group.Entries.Any(entry => !entry.Dialect.HasActivityViews))
                 continue;
-            var (allowed, reason) = queriesDatabases ? await QueryLimitAsync(config, group) : (null, null);
+            var (serverLimit, reason) = queriesDatabases ? await QueryLimitAsync(config, group) : (null, null);
             if (reason is not null)
                 Add(ProblemSeverity.Note, $"could not read max_connections from {group.Name}: {reason}");
-            var pools = group.CountMaxConnections(config);
+            var poolConnections = group.CountMaxConnections(config);
             var limit = group.GetLimit(config.Pooler);
-            var max = limit > 0 && (pools is null || pools > limit) ? limit : pools;
-            if (max <= (allowed ?? DefaultLimit))
+            var max = limit > 0 && (poolConnections is null || poolConnections > limit) ? limit : poolConnections;
+            if (max <= (serverLimit ?? DefaultLimit))
                 continue;
             var count = max?.ToString(CultureInfo.InvariantCulture) ?? "any number of";
             var entries = group.Entries.Count == 1 ? "1 entry" : $"{group.Entries.Count} entries";
             var text = $"{group.Name}: the pools of {entries} may open {count} connections, assuming one user each";
-            if (allowed is { } known)
+            if (serverLimit is { } known)
                 Add(ProblemSeverity.Warning, $"{text}; the server allows {known}: set max_host_connections = {known}");
             else
                 Add(
@@ -60,10 +60,10 @@ internal static class ConnectionLimitCheck
         if (group.Entries.FirstOrDefault(HasPassword) is not { } loginEntry)
             return (null, "none of its entries has a user with a password");
         var (result, reason, _) = await DirectLogin.RunAsync(config, loginEntry, (client, cancellation) =>
-            client.QueryAsync(Sql, cancellation)
+            client.QueryAsync(LimitSql, cancellation)
         );
-        return result?.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var allowed)
-            ? (allowed, null)
+        return result?.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var serverLimit)
+            ? (serverLimit, null)
             : (null, reason ?? "the result is not a number");
 
         bool HasPassword(DatabaseConfig entry) =>

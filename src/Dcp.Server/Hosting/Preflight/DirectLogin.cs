@@ -22,7 +22,7 @@ internal static class DirectLogin
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="Reason">The reason why there is no answer; null if there is one.</param>
+    /// <param name="Reason">The reason for the failure; null after a success.</param>
     /// <param name="IsReachable">A host has answered, if only with an error.</param>
     internal readonly record struct Outcome<T>(T? Value, string? Reason, bool IsReachable)
     {
@@ -33,7 +33,7 @@ internal static class DirectLogin
         internal bool LacksPassword { get; init; }
     }
 
-    /// <summary>Logs in and asks.</summary>
+    /// <summary>Logs in and runs the action.</summary>
     /// <param name="user">Overrides the entry's user.</param>
     internal static Task<Outcome<T>> RunAsync<T>(
         DcpConfig config,
@@ -192,8 +192,8 @@ internal static class DirectLogin
             CertificateChainPolicy = policy,
             RemoteCertificateValidationCallback = (_, _, _, errors) =>
                 (errors & ~ignoredErrors) == SslPolicyErrors.None,
-            ClientCertificateContext = ResolveFile(settings.ServerTlsCertFile) is { } own
-                ? new TlsFiles { Certificate = own, Key = ResolveFile(settings.ServerTlsKeyFile) }
+            ClientCertificateContext = ResolveFile(settings.ServerTlsCertFile) is { } certificateFile
+                ? new TlsFiles { CertificateFile = certificateFile, KeyFile = ResolveFile(settings.ServerTlsKeyFile) }
                     .LoadCertificate()
                     .Value
                 : null,

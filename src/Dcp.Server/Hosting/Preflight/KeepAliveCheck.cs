@@ -14,7 +14,7 @@ internal static class KeepAliveCheck
     internal const string Remedy =
         "tcp_keepidle = 60, tcp_keepintvl = 10, tcp_keepcnt = 3 and tcp_user_timeout = 90000 reduce that to 90 seconds";
 
-    /// <summary>Time within which locks must be free again; no advice is given then.</summary>
+    /// <summary>No advice is given if a dead client is detected within this time.</summary>
     private static readonly TimeSpan s_acceptableDelay = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns a note, unless clients cannot vanish or dcp notices it soon.</summary>
@@ -50,8 +50,8 @@ internal static class KeepAliveCheck
         var detectionTime = TimeSpan.MaxValue;
         if (settings.TcpKeepAlive)
         {
-            var idle = Seconds(settings.TcpKeepIdle, "tcp_keepalive_time");
-            var interval = Seconds(settings.TcpKeepIntvl, "tcp_keepalive_intvl");
+            var idle = GetOrSysctl(settings.TcpKeepIdle, "tcp_keepalive_time");
+            var interval = GetOrSysctl(settings.TcpKeepIntvl, "tcp_keepalive_intvl");
             detectionTime =
                 idle
                 + (interval * (settings.TcpKeepCnt > 0 ? settings.TcpKeepCnt : readSysctl("tcp_keepalive_probes")));
@@ -65,8 +65,8 @@ internal static class KeepAliveCheck
 
         return detectionTime;
 
-        TimeSpan Seconds(TimeSpan set, string name) =>
-            set > TimeSpan.Zero ? set : TimeSpan.FromSeconds(readSysctl(name));
+        TimeSpan GetOrSysctl(TimeSpan configured, string name) =>
+            configured > TimeSpan.Zero ? configured : TimeSpan.FromSeconds(readSysctl(name));
     }
 
     /// <summary>Clients on other hosts can reach the address.</summary>

@@ -18,10 +18,10 @@ internal sealed class LoginCheck(DcpConfig config)
     private const int MaxLogins = 200;
 
     private readonly ProblemList _problems = new();
-    private readonly Dictionary<(string Entry, string User), Outcome> _tried = [];
-    private readonly HashSet<string> _unreachable = [];
-    private readonly HashSet<(string Entry, string User, string Query)> _queries = [];
-    private readonly HashSet<string> _failed = [];
+    private readonly Dictionary<(string Entry, string User), Outcome> _outcomes = [];
+    private readonly HashSet<string> _unreachableHosts = [];
+    private readonly HashSet<(string Entry, string User, string Query)> _triedQueries = [];
+    private readonly HashSet<string> _failedEntries = [];
     private bool _isTruncated;
 
     /// <summary>Users of the console often have no role in the database, so they come last.</summary>
@@ -35,7 +35,7 @@ internal sealed class LoginCheck(DcpConfig config)
         DatabaseConfig[] entries = [.. config.Entries.Where(entry => CanTry(config, entry))];
         foreach (var entry in entries)
             await check.CheckEntryAsync(entry);
-        if (check._failed.Count == 0 && entries.Length == config.Entries.Count())
+        if (check._failedEntries.Count == 0 && entries.Length == config.Entries.Count())
             await check.CheckUsersAsync(entries);
         if (check._isTruncated)
             check._problems.Note(entries[0].At, $"only {MaxLogins} logins were tried");
@@ -45,7 +45,7 @@ internal sealed class LoginCheck(DcpConfig config)
     internal static bool IsConsoleUser(DcpConfig config, string user) =>
         config.Pooler.AdminUsers.Contains(user) || config.Pooler.StatsUsers.Contains(user);
 
-    /// <summary>The others are already reported without a connection.</summary>
+    /// <summary>Skips entries without a host or with a loop, which the offline checks already report.</summary>
     private static bool CanTry(DcpConfig config, DatabaseConfig entry) =>
         entry.Targets.All(target => target.Host.Length > 0) && !LoopChecks.IsLoop(config, entry);
 
@@ -54,24 +54,24 @@ internal sealed class LoginCheck(DcpConfig config)
         var authUser = (entry.AuthUser ?? config.Pooler.AuthUser) is { Length: > 0 } name ? name : null;
         if (authUser is not null)
             await CheckQueryAsync(entry, authUser);
-        if (entry.User is { } forced)
+        if (entry.User is { } forcedUser)
         {
-            if (await TryLoginAsync(entry, forced) is { } outcome)
-                Fail(entry, $"user \"{forced}\" cannot log in: {DescribeFailure(outcome, forced)}");
+            if (await TryLoginAsync(entry, forcedUser) is { } outcome)
+                Fail(entry, $"user \"{forcedUser}\" cannot log in: {DescribeFailure(outcome, forcedUser)}");
             return;
         }
 
-        string? first = null;
+        string? firstError = null;
         foreach (var user in _users)
         {
             if (await TryLoginAsync(entry, user) is not { } outcome)
                 return;
-            first ??= $"user \"{user}\" cannot log in: {DescribeFailure(outcome, user)}";
+            firstError ??= $"user \"{user}\" cannot log in: {DescribeFailure(outcome, user)}";
         }
 
-        if (first is not null && authUser is null)
-            Fail(entry, _users.Length > 1 ? $"{first}; the other users in auth_file fail too" : first);
-        else if (first is null)
+        if (firstError is not null && authUser is null)
+            Fail(entry, _users.Length > 1 ? $"{firstError}; the other users in auth_file fail too" : firstError);
+        else if (firstError is null)
             // The users are unknown, and any answer shows that a host is there.
             await TryLoginAsync(entry, authUser ?? "dcp");
     }
@@ -108,17 +108,17 @@ internal sealed class LoginCheck(DcpConfig config)
         if (
             authDatabase is null
             || !CanTry(config, authDatabase)
-            || !_queries.Add((authDatabase.Name, authUser, query))
+            || !_triedQueries.Add((authDatabase.Name, authUser, query))
         )
             return;
-        if (await TryLoginAsync(authDatabase, authUser, hasKeys: false) is { } rejection)
+        if (await TryLoginAsync(authDatabase, authUser, mayGetKeysFromClient: false) is { } rejection)
         {
             Fail(entry, $"auth_user \"{authUser}\" cannot log in: {DescribeFailure(rejection, authUser)}");
             return;
         }
 
         // A function that is only in the clients' databases cannot be tried without knowing one.
-        if (_tried.GetValueOrDefault((authDatabase.Name, authUser)) is not { IsReachable: true, Reason: null })
+        if (_outcomes.GetValueOrDefault((authDatabase.Name, authUser)) is not { IsReachable: true, Reason: null })
             return;
         var (fault, reason, _) = await DirectLogin.RunAsync(config, authDatabase, RunAuthQueryAsync, authUser);
         if (fault is not null && DirectLogin.IsWildcard(authDatabase))
@@ -145,35 +145,35 @@ internal sealed class LoginCheck(DcpConfig config)
     /// Logs in, and returns the refusal. Null after a success, if the result says nothing about clients, or if the
     /// hosts are unreachable, which is reported here.
     /// </summary>
-    /// <param name="hasKeys">A client's own login could supply the keys for a SCRAM secret.</param>
-    private async Task<Outcome?> TryLoginAsync(DatabaseConfig entry, string user, bool hasKeys = true)
+    /// <param name="mayGetKeysFromClient">A client's own login could supply the keys for a SCRAM secret.</param>
+    private async Task<Outcome?> TryLoginAsync(DatabaseConfig entry, string user, bool mayGetKeysFromClient = true)
     {
         var hosts = string.Join(',', entry.Targets);
-        if (!_tried.TryGetValue((entry.Name, user), out var outcome))
+        if (!_outcomes.TryGetValue((entry.Name, user), out var outcome))
         {
-            _isTruncated |= _tried.Count >= MaxLogins;
-            if (_isTruncated || _unreachable.Contains(hosts))
+            _isTruncated |= _outcomes.Count >= MaxLogins;
+            if (_isTruncated || _unreachableHosts.Contains(hosts))
                 return null;
             outcome = await DirectLogin.RunAsync(config, entry, (_, _) => Task.FromResult<string?>(null), user);
-            _tried[(entry.Name, user)] = outcome;
+            _outcomes[(entry.Name, user)] = outcome;
         }
 
-        if (!outcome.IsReachable && _unreachable.Add(hosts))
+        if (!outcome.IsReachable && _unreachableHosts.Add(hosts))
         {
-            _failed.Add(entry.Name);
+            _failedEntries.Add(entry.Name);
             _problems.Error(entry.At, $"database \"{entry.Name}\" is not reachable: {outcome.Reason}");
         }
 
         var needsKeys =
             outcome is { SqlState: null }
-            && hasKeys
+            && mayGetKeysFromClient
             && entry.Password is null
             && !entry.PasswordSource.IsSet
             && config.Secrets.Find(user)?.Kind == StoredSecretKind.ScramSha256;
         // The name of the database was a guess, or a virtual cluster is missing in the login.
         var isGuess =
             (DirectLogin.IsWildcard(entry) && outcome.SqlState is not (null or SqlState.InvalidPassword))
-            || entry.Cluster is not null
+            || entry.VirtualClusterName is not null
             || entry.VirtualClusters.Names.Count > 0;
         return outcome is { IsReachable: true, Reason: not null } && !needsKeys && !isGuess ? outcome : null;
     }
@@ -186,7 +186,7 @@ internal sealed class LoginCheck(DcpConfig config)
 
     private void Fail(DatabaseConfig entry, string text)
     {
-        _failed.Add(entry.Name);
+        _failedEntries.Add(entry.Name);
         _problems.Error(entry.At, $"database \"{entry.Name}\": {text}");
     }
 }

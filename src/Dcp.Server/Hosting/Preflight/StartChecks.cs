@@ -15,8 +15,8 @@ internal static class StartChecks
         + "or an empty listen_addr if this is intended";
 
     /// <summary>
-    /// The position to report that databases cannot be reached by TCP, if that is not explicitly configured; null if
-    /// there is nothing to report.
+    /// Returns where to warn that dcp listens only on its Unix socket; null if it uses TCP, or if listen_addr is
+    /// explicitly empty.
     /// </summary>
     internal static Position? FindSocketOnlyPosition(DcpConfig config) =>
         config.Pooler.ListenAddr.Names.Count > 0
@@ -32,13 +32,13 @@ internal static class StartChecks
         var settings = config.Pooler;
         if (FindSocketOnlyPosition(config) is { } where)
             yield return new ConfigProblem(ProblemSeverity.Warning, where.File, where.Line, SocketOnlyText);
-        if (settings.User is { Length: > 0 } user && CatchError(() => SystemAccount.Find(user)) is { } unknown)
-            yield return Warning(unknown);
+        if (settings.User is { Length: > 0 } user && CatchError(() => SystemAccount.Find(user)) is { } userError)
+            yield return Warning(userError);
         if (
             settings.UnixSocketGroup is { Length: > 0 } group
-            && CatchError(() => SystemAccount.GetGroupId(group)) is { } missing
+            && CatchError(() => SystemAccount.GetGroupId(group)) is { } groupError
         )
-            yield return Warning(missing);
+            yield return Warning(groupError);
 
         ConfigProblem Warning(string text) => new(ProblemSeverity.Warning, file, 0, text);
     }

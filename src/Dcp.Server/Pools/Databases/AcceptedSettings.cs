@@ -4,8 +4,8 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The settings and values that a server of one database has accepted from a user. The same SET needs no server again,
-/// unless <see cref="SchemaEffects.IsCheckedPerSession"/> says so. Any thread.
+/// The settings and values that a server of one database has accepted from a user. A repeated SET is answered without a
+/// server, except for settings in <see cref="SchemaEffects.IsCheckedPerSession"/>. Any thread.
 /// </summary>
 internal sealed class AcceptedSettings
 {

@@ -17,24 +17,24 @@ internal static class AdvertisedRole
         if (requiredRole is SessionAttrs.ReadWrite or SessionAttrs.Primary or SessionAttrs.Standby)
             return requiredRole == SessionAttrs.Standby;
         var members = database.Targets?.Members ?? [];
-        var (knownCount, standbys) = CountRoles(members, onlyAvailable: true) is { KnownCount: > 0 } available
+        var (knownCount, standbyCount) = CountRoles(members, onlyAvailable: true) is { KnownCount: > 0 } available
             ? available
             : CountRoles(members, onlyAvailable: false);
-        if (knownCount > 0 && (standbys == 0 || standbys == knownCount))
-            return standbys > 0;
-        return standbys > 0 && requiredRole == SessionAttrs.PreferStandby ? true : null;
+        if (knownCount > 0 && (standbyCount == 0 || standbyCount == knownCount))
+            return standbyCount > 0;
+        return standbyCount > 0 && requiredRole == SessionAttrs.PreferStandby ? true : null;
     }
 
     /// <summary>Counts the hosts whose role is known, and the standbys among them.</summary>
     private static (int KnownCount, int Standbys) CountRoles(IReadOnlyList<TargetState> members, bool onlyAvailable)
     {
-        var (knownCount, standbys) = (0, 0);
+        var (knownCount, standbyCount) = (0, 0);
         for (var i = 0; i < members.Count; i++)
         {
             if (members[i].Role is { } role && (!onlyAvailable || members[i].IsAvailable))
-                (knownCount, standbys) = (knownCount + 1, standbys + (role.InRecovery ? 1 : 0));
+                (knownCount, standbyCount) = (knownCount + 1, standbyCount + (role.InRecovery ? 1 : 0));
         }
 
-        return (knownCount, standbys);
+        return (knownCount, standbyCount);
     }
 }

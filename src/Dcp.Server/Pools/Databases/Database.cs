@@ -45,13 +45,13 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
     /// <summary>The dialect that a server has shown under flavor=auto. A change is logged, once.</summary>
     internal Dialect DetectedDialect { get; set; } = Dialect.PostgreSql;
 
-    /// <summary>The log has said that the database rejects dcp's state probe.</summary>
+    /// <summary>The database has rejected dcp's state probe, and this was logged.</summary>
     internal bool RejectsStateProbes { get; set; }
 
     /// <summary>The pools of this database, one for each user.</summary>
     internal PoolList Pools { get; } = new();
 
-    /// <summary>The same with the pools on its standbys.</summary>
+    /// <summary>The pools of this database and of its read standbys.</summary>
     internal IEnumerable<Pool> AllPools =>
         ReadStandbys is { } readStandbys
             ? [.. Pools.All, .. readStandbys.Databases.SelectMany(standby => standby.Pools.All)]
@@ -59,10 +59,10 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
 
     internal ActivePools ActivePools { get; init; } = new();
 
-    /// <summary>Its standbys, where reads go there; null: they do not, or have not yet.</summary>
+    /// <summary>The standbys that serve reads; null until a read is routed to one.</summary>
     internal ReadStandbys? ReadStandbys { get; set; }
 
-    /// <summary>The database of which this one stands for one standby, and that host; null: it is none.</summary>
+    /// <summary>The configured database, if this object represents one of its standbys; otherwise null.</summary>
     internal Database? Parent { get; init; }
 
     internal TargetState? StandbyTarget { get; init; }
@@ -88,9 +88,11 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
     internal ConnectionLimit ServerLimit { get; } = limit;
 
     /// <summary>max_host_connections; null: its hosts have no limit. Set by <see cref="HostLimit.Assign"/>.</summary>
-    internal HostLimit? Host { get; set; }
+    internal HostLimit? SharedHostLimit { get; set; }
 
-    /// <summary>Its servers as <see cref="HostLimit"/> counts them, and under its lock.</summary>
+    /// <summary>
+    /// The number of host slots that its servers hold. Guarded by the lock of <see cref="HostLimit"/>.
+    /// </summary>
     internal int HostSlotCount { get; set; }
 
     /// <summary>The limit of server_connect_rate.</summary>

@@ -16,7 +16,9 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
-    /// <summary>Time after the last use for which the hosts are still asked. Then a serverless one can sleep.</summary>
+    /// <summary>
+    /// How long after the last use the hosts are still polled. A serverless host can sleep afterwards.
+    /// </summary>
     private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
@@ -29,10 +31,10 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
     private long? _usedAt;
     private bool _isQuerying;
 
-    /// <summary>The last response. Any thread.</summary>
+    /// <summary>The most recently measured load. Any thread.</summary>
     internal DatabaseLoad Current { get; private set; } = DatabaseLoad.None;
 
-    /// <summary>Asks if it is time. Called a few times a second.</summary>
+    /// <summary>Queries the hosts when the interval has elapsed. Called a few times a second.</summary>
     /// <param name="isUsed">The calling pool has been used since its last call.</param>
     internal void OnHeartbeat(bool isUsed)
     {
@@ -86,7 +88,7 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
             Method = method,
             Timeout = s_timeout,
             Query = PostgresLoad.Sql,
-            Expect = null,
+            ExpectedValue = null,
         };
         var request = DatabaseTargets.CreateCheck(pools, database, target, check);
         var host =

@@ -47,7 +47,7 @@ internal sealed class DatabaseRegistry
     /// <summary>
     /// The database of this name. Created from the fallback entry if necessary; null if there is none.
     /// </summary>
-    internal Database? Find(string name)
+    internal Database? FindOrCreate(string name)
     {
         if (_databases.TryGetValue(name, out var database))
             return database;
@@ -86,8 +86,8 @@ internal sealed class DatabaseRegistry
         ));
 
     /// <summary>
-    /// The settings that apply to a pool. Its retries of transactions also cover single statements, unless the database
-    /// says how often these run again.
+    /// The settings that apply to a pool. Transaction retries also apply to single statements, unless the database sets
+    /// retry_serialization.
     /// </summary>
     internal PoolerSettings GetSettings(Database database, Account account)
     {
@@ -108,7 +108,7 @@ internal sealed class DatabaseRegistry
     internal IReadOnlyList<Database> Apply(DcpConfig config, PoolSet pools)
     {
         List<Database> removed = [];
-        var before = Config;
+        var previousConfig = Config;
         Config = config;
         ReloadedAt = pools.Reactors[0].Clock.GetUtcNow();
         HostLimits.Configure(config);
@@ -127,7 +127,7 @@ internal sealed class DatabaseRegistry
             var canKeepServers =
                 entry.CanReuseServersOf(database.Config)
                 && FollowerReads.AppliesToAllServers(entry) == FollowerReads.AppliesToAllServers(database.Config);
-            var wasShared = before.GetSettings(database.Config).LimitScope == LimitScope.Cluster;
+            var wasShared = previousConfig.GetSettings(database.Config).LimitScope == LimitScope.Cluster;
             database.Config = entry;
             HostLimit.Assign(database, HostLimits.Find(entry));
             if (!ReferenceEquals(database.Outage, database.Outage = GetOutage(entry)))
@@ -160,7 +160,7 @@ internal sealed class DatabaseRegistry
         new(entry.Name, entry, new ConnectionLimit(GetDatabaseLimit(entry)) { SettingName = "max_db_connections" })
         {
             Outage = GetOutage(entry),
-            Host = HostLimits.Find(entry),
+            SharedHostLimit = HostLimits.Find(entry),
         };
 
     private Outage GetOutage(DatabaseConfig entry) =>

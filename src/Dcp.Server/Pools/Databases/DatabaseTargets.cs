@@ -11,7 +11,7 @@ namespace Dcp.Server.Pools;
 internal static class DatabaseTargets
 {
     /// <summary>The user name of a check, if neither check_user nor a forced user is set.</summary>
-    private const string CheckUser = "dcp";
+    private const string DefaultCheckUser = "dcp";
 
     /// <summary>Creates the targets of a database. Their checks begin now, if the entry asks for them.</summary>
     internal static TargetSet Create(PoolSet pools, Database database)
@@ -115,12 +115,12 @@ internal static class DatabaseTargets
     {
         if (targetState is { Health: not null, IsUp: true })
             database.Outage.OnReachable(pools, database);
-        else if (database.Targets is { } targets && HostFailures.Describe(targets) is { } hosts)
-            database.Outage.OnUnreachable(pools, database, hosts);
+        else if (database.Targets is { } targets && HostFailures.Describe(targets) is { } hostErrors)
+            database.Outage.OnUnreachable(pools, database, hostErrors);
         HostDrainer.Run(database, targetState);
     }
 
-    /// <summary>A query to one of the hosts, on the first reactor.</summary>
+    /// <summary>Creates a request to query one of the hosts, on the first reactor.</summary>
     internal static CheckRequest CreateCheck(
         PoolSet pools,
         Database database,
@@ -136,7 +136,7 @@ internal static class DatabaseTargets
         );
 
     /// <summary>
-    /// The login of a lag monitor. It lasts, so it can use a password that expires, as a server does.
+    /// Gets the login for a lag monitor. Its connection is long-lived, so it may use an expiring password.
     /// </summary>
     private static async Task<(CheckAccess?, string?)> GetLagAccessAsync(
         PoolSet pools,
@@ -162,7 +162,7 @@ internal static class DatabaseTargets
     {
         var config = pools.Registry.Config;
         var tls = pools.Registry.ServerTls;
-        var user = entry.Check.User ?? database.Config.User ?? CheckUser;
+        var user = entry.Check.User ?? database.Config.User ?? DefaultCheckUser;
         var credentials = entry.Check.Password is { } password
             ? new ServerCredentials(user, PoolCredentials.ToUserSecret(password))
             : PoolCredentials.Resolve(config, database, user, null);
@@ -173,7 +173,7 @@ internal static class DatabaseTargets
             tls.Mode is not (SslMode.Allow or SslMode.Prefer)
         )
         {
-            MayLackDatabase = database.Config.IsAuto,
+            MayLackDatabase = database.Config.IsAutoCreated,
             AuthPolicy = database.Config.AuthPolicy,
         };
     }

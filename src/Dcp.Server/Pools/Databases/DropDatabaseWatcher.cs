@@ -4,18 +4,18 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Makes room for DROP DATABASE, CREATE DATABASE ... TEMPLATE and ALTER DATABASE ... RENAME, which need a database
-/// without other sessions. PostgreSQL waits five seconds for them to end, and holds a lock on the database meanwhile.
-/// While a database has free servers and no client, dcp asks its host for such locks, so it does not matter how the
-/// command was sent. It stops soon after clients have last used the host, so that a serverless database can sleep. Only
-/// on the first reactor.
+/// Closes idle servers that block DROP DATABASE, CREATE DATABASE ... TEMPLATE and ALTER DATABASE ... RENAME, which need
+/// a database without other sessions. PostgreSQL waits five seconds for them to end, and holds a lock on the database
+/// meanwhile. While a database has free servers and no client, dcp asks its host for such locks, so it does not matter
+/// how the command was sent. It stops soon after clients have last used the host, so that a serverless database can
+/// sleep. Only on the first reactor.
 /// </summary>
 internal sealed class DropDatabaseWatcher(PoolSet pools)
 {
     /// <summary>Well below PostgreSQL's five seconds.</summary>
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Time after the last use of a host for which it is still asked.</summary>
+    /// <summary>How long after its last use a host is still polled.</summary>
     private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(1);
@@ -35,7 +35,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     private long _queriedAt;
     private bool _isQuerying;
 
-    /// <summary>Asks if it is time. Called a few times a second.</summary>
+    /// <summary>Checks for such locks when the interval has elapsed. Called a few times a second.</summary>
     internal void OnHeartbeat()
     {
         var now = _reactor.Now;
@@ -45,7 +45,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
         var hosts = pools.All.ToLookup(pool => string.Join(',', pool.Database.Config.Targets));
         _activityByHost = hosts.ToDictionary(host => host.Key, host => GetActivity(host, now));
         var idlePoolsByHost = hosts
-            .Where(host => _reactor.Elapsed(_activityByHost[host.Key].Since, now) < s_activePeriod)
+            .Where(host => _reactor.Elapsed(_activityByHost[host.Key].ChangedAt, now) < s_activePeriod)
             .Select(host =>
                 host.Where(HasOnlyIdleServers)
                     .GroupBy(pool => pool.Database)
@@ -59,14 +59,14 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
             _ = pools.Log.WatchAsync(CheckLocksAsync(idlePoolsByHost), "databases to be dropped");
     }
 
-    private HostActivity GetActivity(IGrouping<string, Pool> host, long now)
+    private HostActivity GetActivity(IGrouping<string, Pool> hostPools, long now)
     {
         HostActivity activity = new(
-            host.Sum(pool => pool.CountersByReactor.Sum(counters => counters.ClientLogins + counters.Queries)),
-            host.Sum(pool => pool.ClientCount),
+            hostPools.Sum(pool => pool.CountersByReactor.Sum(counters => counters.ClientLogins + counters.Queries)),
+            hostPools.Sum(pool => pool.ClientCount),
             now
         );
-        return _activityByHost.TryGetValue(host.Key, out var before) && before with { Since = now } == activity
+        return _activityByHost.TryGetValue(hostPools.Key, out var before) && before with { ChangedAt = now } == activity
             ? before
             : activity;
     }
@@ -79,17 +79,17 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
 
     private static bool HasNoClient(Database database) => database.Pools.All.All(pool => pool.ClientCount == 0);
 
-    private async Task CheckLocksAsync(Pool[][] hosts)
+    private async Task CheckLocksAsync(Pool[][] idlePoolsByHost)
     {
         _isQuerying = true;
         try
         {
-            foreach (var host in hosts)
+            foreach (var host in idlePoolsByHost)
             {
-                var locked = await CheckLocksAsync(host[0]);
+                var lockedDatabases = await CheckLocksAsync(host[0]);
                 foreach (
                     var pool in host.Where(pool =>
-                        locked.Contains(pool.Database.Config.DbName)
+                        lockedDatabases.Contains(pool.Database.Config.DbName)
                         && HasOnlyIdleServers(pool)
                         && HasNoClient(pool.Database)
                     )
@@ -151,5 +151,5 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     }
 
     /// <summary>Statistics that change when clients come, query or leave, and the time of their last change.</summary>
-    private readonly record struct HostActivity(long Requests, int Clients, long Since);
+    private readonly record struct HostActivity(long Requests, int Clients, long ChangedAt);
 }

@@ -4,10 +4,10 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Makes room for DROP DATABASE, CREATE DATABASE and ALTER DATABASE ... RENAME, which need a database without other
-/// sessions. While a client runs such a command, dcp closes its own free servers there, unless the database has other
-/// clients. Those block the command, as they do without a pooler. <see cref="DropDatabaseWatcher"/> finds commands that
-/// do not come through this dcp.
+/// Closes idle servers that block DROP DATABASE, CREATE DATABASE and ALTER DATABASE ... RENAME, which need a database
+/// without other sessions. While a client runs such a command, dcp closes its own free servers there, unless the
+/// database has other clients. Those block the command, as they do without a pooler. <see cref="DropDatabaseWatcher"/>
+/// finds commands that do not come through this dcp.
 /// </summary>
 internal sealed class ExclusiveDatabaseCommand
 {
@@ -16,16 +16,18 @@ internal sealed class ExclusiveDatabaseCommand
     private const int MaxPolls = 100;
 
     private readonly ServerConnection _server;
-    private readonly string _database;
+    private readonly string _databaseName;
     private int _pollCount;
 
     private ExclusiveDatabaseCommand(ServerConnection server, string database)
     {
         _server = server;
-        _database = database;
+        _databaseName = database;
     }
 
-    /// <summary>Reads a client's text. For other commands this only checks the first letter.</summary>
+    /// <summary>
+    /// Starts evicting if the SQL is such a command. Most other SQL is ruled out by its first letter.
+    /// </summary>
     internal static void Inspect(ServerConnection server, ReadOnlySpan<byte> sql)
     {
         sql = sql.TrimStart(" \t\r\n"u8);
@@ -91,16 +93,20 @@ internal sealed class ExclusiveDatabaseCommand
     private void EvictIdleServers()
     {
         var clientDatabase = _server.Pool.Database;
-        var hosts = GetHostsKey(clientDatabase);
+        var hostsKey = GetHostsKey(clientDatabase);
         foreach (var pool in _server.Pool.Set.All)
         {
             var database = pool.Database;
-            if (database.Config.DbName != _database || pool.OldestIdleSince is null || GetHostsKey(database) != hosts)
+            if (
+                database.Config.DbName != _databaseName
+                || pool.OldestIdleSince is null
+                || GetHostsKey(database) != hostsKey
+            )
                 continue;
-            var otherClients =
+            var otherClientCount =
                 database.Pools.All.Sum(other => other.ClientCount)
                 - (ReferenceEquals(database, clientDatabase) ? 1 : 0);
-            while (otherClients <= 0 && pool.TryEvictOldestIdle(CloseReason.ExclusiveCommand)) { }
+            while (otherClientCount <= 0 && pool.TryEvictOldestIdle(CloseReason.ExclusiveCommand)) { }
         }
 
         if (++_pollCount >= MaxPolls)

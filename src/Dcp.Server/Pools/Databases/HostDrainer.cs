@@ -13,12 +13,12 @@ internal static class HostDrainer
     /// Applies the new state of the hosts to all their servers. Waiting clients may get a server on the changed host,
     /// if it can be used.
     /// </summary>
-    internal static void Run(Database database, TargetState? changed = null)
+    internal static void Run(Database database, TargetState? changedTarget = null)
     {
         if (database.Targets is not { } targets)
             return;
         foreach (var standby in database.ReadStandbys?.Databases ?? [])
-            Run(standby, changed);
+            Run(standby, changedTarget);
         var members = targets.Members;
         var (wasSuspect, isSuspect) = (database.HasSuspectHost, false);
         foreach (var target in members)
@@ -40,7 +40,7 @@ internal static class HostDrainer
         {
             if (wasSuspect || isSuspect)
                 pool.Settings = GetSettings(pool, isSuspect);
-            if (changed is { IsAvailable: true })
+            if (changedTarget is { IsAvailable: true })
                 pool.ClearLoginFailure();
         }
     }

@@ -23,16 +23,18 @@ internal static class NoHostReporter
                 continue;
             if (DescribeMissingRole(targets.Members, database.Config.SessionAttrs) is { } missing)
                 ReportShortage(database, targets, missing, pools);
-            else if (targets.ShortageSince is { } since)
+            else if (targets.NoHostSince is { } since)
                 ReportRecovery(database, targets, since, pools);
         }
     }
 
-    /// <summary>The missing role; null if there is a host for new servers, or may be.</summary>
+    /// <summary>
+    /// Describes why no host qualifies; null if an available host has the role, or its role is unknown.
+    /// </summary>
     /// <param name="requiredRole">The required role.</param>
     private static string? DescribeMissingRole(IReadOnlyList<TargetState> members, SessionAttrs requiredRole)
     {
-        var (isUp, isLagging) = (false, false);
+        var (isAnyUp, isLagging) = (false, false);
         foreach (var target in members)
         {
             isLagging |= target.IsLagging && target.Role?.Satisfies(requiredRole) != false;
@@ -40,40 +42,40 @@ internal static class NoHostReporter
                 continue;
             if (target.Role?.Satisfies(requiredRole) != false)
                 return null;
-            isUp = true;
+            isAnyUp = true;
         }
 
         if (isLagging)
             return "every standby is too far behind";
         var article = requiredRole is SessionAttrs.Primary or SessionAttrs.Standby ? "a " : "";
-        return isUp ? $"no host is {article}{ValueKinds.SessionAttrs.Format(requiredRole)}" : "no host is up";
+        return isAnyUp ? $"no host is {article}{ValueKinds.SessionAttrs.Format(requiredRole)}" : "no host is up";
     }
 
     private static void ReportShortage(Database database, TargetSet targets, string missing, PoolSet pools)
     {
         var clock = pools.Reactors[0].Clock;
-        var (waiting, oldestWait) = (0, long.MaxValue);
+        var (waitingCount, oldestWaitSince) = (0, long.MaxValue);
         foreach (var pool in database.Pools.All)
         {
             var (count, since) = pool.WithLock(static scheduler => (scheduler.WaitingCount, scheduler.OldestWaitSince));
-            waiting += count;
-            oldestWait = Math.Min(oldestWait, since ?? long.MaxValue);
+            waitingCount += count;
+            oldestWaitSince = Math.Min(oldestWaitSince, since ?? long.MaxValue);
         }
 
-        if (targets.ShortageSince is null && (waiting == 0 || clock.GetElapsedTime(oldestWait) < s_minWait))
+        if (targets.NoHostSince is null && (waitingCount == 0 || clock.GetElapsedTime(oldestWaitSince) < s_minWait))
             return;
-        var isNew = targets.ShortageSince is null;
-        targets.ShortageSince ??= oldestWait;
-        var clients = waiting == 1 ? "client waiting" : "clients waiting";
+        var isNew = targets.NoHostSince is null;
+        targets.NoHostSince ??= oldestWaitSince;
+        var clients = waitingCount == 1 ? "client waiting" : "clients waiting";
         var text =
-            $"{database.Name}: {missing}, {waiting} {clients}, {SecondsSince(clock, targets.ShortageSince.Value)} s";
+            $"{database.Name}: {missing}, {waitingCount} {clients}, {SecondsSince(clock, targets.NoHostSince.Value)} s";
         if (pools.Log.Problems.Add(ProblemKind.Hosts, database.Name, text, isNew ? 1 : 0))
             pools.Log.Warn(text);
     }
 
     private static void ReportRecovery(Database database, TargetSet targets, long since, PoolSet pools)
     {
-        targets.ShortageSince = null;
+        targets.NoHostSince = null;
         if (pools.Log.Problems.Resolve(ProblemKind.Hosts, database.Name))
             pools.Log.Warn(
                 $"{database.Name}: a host is available again after {SecondsSince(pools.Reactors[0].Clock, since)} s"

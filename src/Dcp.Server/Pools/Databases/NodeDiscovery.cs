@@ -16,7 +16,7 @@ internal sealed class NodeDiscovery
     private readonly Database _database;
     private readonly CheckLoop _loop;
     private readonly ClusterNodes _nodes = new();
-    private int _nextTarget;
+    private int _nextTargetIndex;
     private string _loggedProblem = "";
 
     internal NodeDiscovery(PoolSet pools, Database database)
@@ -46,7 +46,7 @@ internal sealed class NodeDiscovery
         ];
         if (available.Length == 0)
             return;
-        var targetState = available[(int)((uint)_nextTarget++ % available.Length)];
+        var targetState = available[(int)((uint)_nextTargetIndex++ % available.Length)];
         var check = targetState.Entry.Check with
         {
             Method = new CheckMethod(CheckKind.Query),
@@ -98,11 +98,11 @@ internal sealed class NodeDiscovery
         targets.Configure(_database.Config.LoadBalanceHosts, DatabaseTargets.GetEntries(_database), allBackups: false);
         foreach (var joined in targets.Members.Except(before))
             _pools.Log.NodeJoined($"{_database.Name}/{joined.Name}");
-        foreach (var left in before.Except(targets.Members))
+        foreach (var departed in before.Except(targets.Members))
         {
-            _pools.Log.NodeLeft($"{_database.Name}/{left.Name}", left.ActiveCount);
+            _pools.Log.NodeLeft($"{_database.Name}/{departed.Name}", departed.ActiveCount);
             foreach (var pool in _database.AllPools)
-                pool.DrainTarget(left, CloseReason.NodeRemoved, abort: false);
+                pool.DrainTarget(departed, CloseReason.NodeRemoved, abort: false);
         }
     }
 }

@@ -10,9 +10,9 @@ namespace Dcp.Server.Pools;
 internal sealed class Outage
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Database> _databases = [];
+    private readonly Dictionary<string, Database> _unreachableDatabases = [];
     private bool _wasEverReachable;
-    private long? _since;
+    private long? _unreachableSince;
 
     /// <summary>Each host with the reason why it cannot be reached; null if one answered the last time.</summary>
     internal string? HostErrors { get; private set; }
@@ -33,8 +33,8 @@ internal sealed class Outage
         lock (_gate)
         {
             _wasEverReachable |= MayHaveBeenReachable(pools, database);
-            _since ??= pools.Reactors[0].Clock.GetTimestamp();
-            _databases[database.Name] = database;
+            _unreachableSince ??= pools.Reactors[0].Clock.GetTimestamp();
+            _unreachableDatabases[database.Name] = database;
             HostErrors = hostErrors;
         }
 
@@ -48,18 +48,18 @@ internal sealed class Outage
     /// </summary>
     internal void OnReachable(PoolSet pools, Database reached)
     {
-        if (_wasEverReachable && HostErrors is null && _databases.Count == 0)
+        if (_wasEverReachable && HostErrors is null && _unreachableDatabases.Count == 0)
             return;
         List<string> recovered = [];
         lock (_gate)
         {
-            foreach (var (name, database) in _databases)
+            foreach (var (name, database) in _unreachableDatabases)
             {
-                if ((name == reached.Name || !FailsChecks(pools, database)) && _databases.Remove(name))
+                if ((name == reached.Name || !FailsChecks(pools, database)) && _unreachableDatabases.Remove(name))
                     recovered.Add(name);
             }
 
-            (_wasEverReachable, _since, HostErrors) = (true, null, null);
+            (_wasEverReachable, _unreachableSince, HostErrors) = (true, null, null);
         }
 
         foreach (var name in recovered)
@@ -74,7 +74,7 @@ internal sealed class Outage
         var timeout = pools.Registry.Settings.ClientLoginTimeout;
         var clock = pools.Reactors[0].Clock;
         lock (_gate)
-            return _since is { } since && timeout > TimeSpan.Zero && clock.GetElapsedTime(since) >= timeout;
+            return _unreachableSince is { } since && timeout > TimeSpan.Zero && clock.GetElapsedTime(since) >= timeout;
     }
 
     private bool FailsChecks(PoolSet pools, Database database) =>
@@ -84,8 +84,8 @@ internal sealed class Outage
         && pools.Registry.Databases.Contains(database);
 
     /// <summary>
-    /// A host may have answered a check, or another node of the cluster whose clients now come here. With several
-    /// hosts, one may be promoted at any moment.
+    /// The address is probably right: a host has passed a check, another dcp node may have reached it, or there are
+    /// several hosts, of which one may be promoted at any moment.
     /// </summary>
     private static bool MayHaveBeenReachable(PoolSet pools, Database database) =>
         pools.Registry.Config.ClusterSize > 1

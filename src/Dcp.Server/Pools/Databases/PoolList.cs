@@ -7,19 +7,19 @@ namespace Dcp.Server.Pools;
 internal sealed class PoolList
 {
     private readonly List<Pool> _pools = [];
-    private volatile Pool[]? _cached = [];
+    private volatile Pool[]? _snapshot = [];
     private int _removedCount;
 
     internal IReadOnlyList<Pool> All
     {
         get
         {
-            if (_cached is { } cached)
+            if (_snapshot is { } cached)
                 return cached;
             lock (_pools)
             {
                 Sweep();
-                return _cached ??= [.. _pools];
+                return _snapshot ??= [.. _pools];
             }
         }
     }
@@ -29,7 +29,7 @@ internal sealed class PoolList
         lock (_pools)
         {
             _pools.Add(pool);
-            _cached = null;
+            _snapshot = null;
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed class PoolList
     {
         lock (_pools)
         {
-            _cached = null;
+            _snapshot = null;
             // The array might never be needed again, so removed pools are dropped here too.
             if (++_removedCount > _pools.Count / 2)
                 Sweep();

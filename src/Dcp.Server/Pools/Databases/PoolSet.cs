@@ -44,11 +44,11 @@ internal sealed class PoolSet(
 
     internal LoginNotices LoginNotices { get; } = new();
 
-    internal LoginFailureReporter FailedLogins { get; } = new(log.Problems, reactors[0].Clock);
+    internal LoginFailureReporter LoginFailureReporter { get; } = new(log.Problems, reactors[0].Clock);
 
     internal ConnectionIds ConnectionIds { get; } = new();
 
-    /// <summary>All pools in the order of their creation, so that equal runs handle them in an equal order.</summary>
+    /// <summary>All pools in the order of their creation, so that runs are deterministic.</summary>
     internal IReadOnlyList<Pool> All
     {
         get
@@ -116,7 +116,12 @@ internal sealed class PoolSet(
     /// </summary>
     internal void RemoveIfUnused(Database database)
     {
-        if (!database.Config.IsAuto || database.IsPaused || database.IsDisabled || database.Pools.All.Any(IsUsed))
+        if (
+            !database.Config.IsAutoCreated
+            || database.IsPaused
+            || database.IsDisabled
+            || database.Pools.All.Any(IsUsed)
+        )
             return;
         registry.Remove(database);
         Remove(database);
@@ -259,12 +264,12 @@ internal sealed class PoolSet(
     /// <summary>Another process is taking over, so no server is opened for min_pool_size any more.</summary>
     internal bool IsHandingOver { get; set; }
 
-    /// <summary>The other process can take over connections with TLS.</summary>
+    /// <summary>The new process of a takeover can accept TLS connections.</summary>
     internal bool CanTransferTls { get; set; }
 
-    /// <summary>The other process can take over this kind of connection.</summary>
+    /// <summary>The new process of a takeover can accept this connection.</summary>
     internal bool CanTransfer(Dcp.Net.Connection connection) =>
-        CanTransferTls ? connection.SupportsTakeover : connection.CanHandOff;
+        CanTransferTls ? connection.SupportsTakeover : connection.IsPlainSocket;
 
     /// <summary>Runs periodic maintenance for every pool. Called a few times a second.</summary>
     internal void OnHeartbeat()
@@ -305,7 +310,9 @@ internal sealed class PoolSet(
         EvictionCandidates candidates = new(competitors, requester);
         var evictsOnlyUnused =
             requester.IsBackground && requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
-        (evictsOnlyUnused ? candidates.Unused : candidates.Any)?.TryEvictOldestIdle(limit.EvictionReason);
+        (evictsOnlyUnused ? candidates.PoolWithUnused : candidates.AnyIdlePool)?.TryEvictOldestIdle(
+            limit.EvictionReason
+        );
     }
 
     /// <summary>

@@ -1,13 +1,13 @@
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The pools under a shared limit that may have a server or want one. The others have nothing to give, and wait for
-/// nothing. Only few pools are in use, however many there are. Any thread.
+/// The pools under a shared limit that may have a server or want one. Other pools hold no slot and wait for none, so
+/// scans can skip them. Usually only a few pools are active. Any thread.
 /// </summary>
 internal sealed class ActivePools
 {
-    /// <summary>Each pool with the number of its last entry.</summary>
-    private readonly Dictionary<Pool, long> _entries = [];
+    /// <summary>Each pool with a version that increases whenever the pool is added again.</summary>
+    private readonly Dictionary<Pool, long> _versionByPool = [];
     private long _lastVersion;
 
     /// <summary>The number of pools checked so far.</summary>
@@ -16,14 +16,14 @@ internal sealed class ActivePools
     /// <summary>Adds a pool that is about to ask for a slot. Under its lock.</summary>
     internal void Add(Pool pool)
     {
-        lock (_entries)
-            _entries[pool] = ++_lastVersion;
+        lock (_versionByPool)
+            _versionByPool[pool] = ++_lastVersion;
     }
 
     internal void Remove(Pool pool)
     {
-        lock (_entries)
-            _entries.Remove(pool);
+        lock (_versionByPool)
+            _versionByPool.Remove(pool);
     }
 
     /// <summary>
@@ -32,9 +32,9 @@ internal sealed class ActivePools
     internal List<Pool> GetActive()
     {
         KeyValuePair<Pool, long>[] entries;
-        lock (_entries)
+        lock (_versionByPool)
         {
-            entries = [.. _entries];
+            entries = [.. _versionByPool];
             VisitCount += entries.Length;
         }
 
@@ -52,10 +52,10 @@ internal sealed class ActivePools
 
     private void RemoveIfUnchanged(Pool pool, long version)
     {
-        lock (_entries)
+        lock (_versionByPool)
         {
-            if (_entries.GetValueOrDefault(pool) == version)
-                _entries.Remove(pool);
+            if (_versionByPool.GetValueOrDefault(pool) == version)
+                _versionByPool.Remove(pool);
         }
     }
 }

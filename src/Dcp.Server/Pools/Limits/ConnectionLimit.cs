@@ -10,8 +10,8 @@ namespace Dcp.Server.Pools;
 internal sealed class ConnectionLimit(int limit)
 {
     /// <summary>
-    /// The limit in the upper half, and the number taken in the lower. Both change in one step, so that a caller that
-    /// lowers the limit knows how many are above it.
+    /// The limit in the upper 32 bits, and the connection count in the lower. Both change in one step, so that a caller
+    /// that lowers the limit knows how many are above it.
     /// </summary>
     private long _state = (long)limit << 32;
 

@@ -6,17 +6,17 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class EvictionCandidates
 {
-    /// <summary>A pool with a server that is idle for this part of a turn is not busy.</summary>
-    private const int IdleDivisor = 10;
+    /// <summary>A pool is not busy once its server has been idle for a time slice divided by this.</summary>
+    private const int TimeSliceIdleDivisor = 10;
 
-    private long _anySince = long.MaxValue;
-    private long _spareSince = long.MaxValue;
+    private long _anyIdleSince = long.MaxValue;
+    private long _spareIdleSince = long.MaxValue;
 
     /// <param name="requester">The pool that needs a slot. It is never evicted from.</param>
     internal EvictionCandidates(IEnumerable<Pool> pools, Pool requester)
     {
         var now = requester.Reactors[0].Clock.GetTimestamp();
-        // At a shared limit, each client that has to wait comes here.
+        // Hot path: this runs for every client that has to wait at a shared limit.
         foreach (var pool in pools)
         {
             if (pool != requester)
@@ -24,14 +24,16 @@ internal sealed class EvictionCandidates
         }
     }
 
-    /// <summary>Any idle server, except that of a busy pool between two requests of its turn.</summary>
-    internal Pool? Any { get; private set; }
+    /// <summary>
+    /// A pool with any idle server, except a busy pool that is between two requests in its time slice.
+    /// </summary>
+    internal Pool? AnyIdlePool { get; private set; }
 
-    /// <summary>A server that is unused, or not the only one of its pool.</summary>
-    internal Pool? Spare { get; private set; }
+    /// <summary>A pool whose idle server is unused, or is not its only server.</summary>
+    internal Pool? PoolWithSpare { get; private set; }
 
-    /// <summary>A server that has been idle for several seconds.</summary>
-    internal Pool? Unused { get; private set; }
+    /// <summary>A pool whose server has been idle for several seconds.</summary>
+    internal Pool? PoolWithUnused { get; private set; }
 
     /// <summary>A pool has several servers, so it will close one for a claim at the end of a transaction.</summary>
     internal bool HasMultiServerPool { get; private set; }
@@ -44,14 +46,14 @@ internal sealed class EvictionCandidates
         if (idle is not var (connectedAt, idleSince))
             return;
         var isUnused = now - idleSince >= queue.UnusedAfter;
-        if ((count > 1 || isUnused) && idleSince < _spareSince)
-            (Spare, _spareSince) = (pool, idleSince);
+        if ((count > 1 || isUnused) && idleSince < _spareIdleSince)
+            (PoolWithSpare, _spareIdleSince) = (pool, idleSince);
         var isInTimeSlice =
             count == 1
             && pool.DemandHistory.IsBusy
             && now - connectedAt < queue.TimeSlice
-            && now - idleSince < queue.TimeSlice / IdleDivisor;
-        if (!isInTimeSlice && idleSince < _anySince)
-            (Any, Unused, _anySince) = (pool, isUnused ? pool : null, idleSince);
+            && now - idleSince < queue.TimeSlice / TimeSliceIdleDivisor;
+        if (!isInTimeSlice && idleSince < _anyIdleSince)
+            (AnyIdlePool, PoolWithUnused, _anyIdleSince) = (pool, isUnused ? pool : null, idleSince);
     }
 }

@@ -4,11 +4,11 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Slots that several owners share fairly. Some owners have a guarantee: a number of slots that is reserved for each
-/// of them. The others are lent to any owner. If none is free, the owner with the most returns one at a time to owners
-/// with fewer. So owners that need more finally have equal numbers, and no slot is idle while an owner needs it. Has
-/// no clock and no lock: the caller provides both.
+/// of them. The remaining slots are lent to any owner. If none is free, the owner with the most returns one at a time
+/// to owners with fewer. So owners that need more finally have equal numbers, and no slot is idle while an owner needs
+/// it. The caller provides the time and the locking.
 /// </summary>
-/// <param name="total">Counts all slots, and has their limit.</param>
+/// <param name="total">The count and limit of all slots.</param>
 /// <param name="priorityPeriod">Time for which a rejected owner has priority over those with more slots.</param>
 /// <param name="hasGuarantee">The owner has a guarantee.</param>
 internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, Func<T, bool> hasGuarantee)
@@ -18,7 +18,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     {
         internal required int Guaranteed { get; set; }
 
-        internal int Increment { get; set; }
+        internal int Count { get; set; }
 
         /// <summary>Time of the last rejection; null if the owner has got a slot since.</summary>
         internal long? WaitingSince { get; set; }
@@ -31,7 +31,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
 
     private readonly Dictionary<T, Allocation> _allocations = [];
     private int _ownerCount;
-    private int _guaranteed;
+    private int _guaranteedPerOwner;
 
     /// <summary>Number of guaranteed slots that their owners have taken.</summary>
     private int _guaranteedInUse;
@@ -41,30 +41,32 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     internal IEnumerable<T> Owners => _allocations.Keys;
 
     /// <summary>Number of free slots that are reserved for owners with fewer than their guarantee.</summary>
-    private int ReservedCount => (_ownerCount * _guaranteed) - _guaranteedInUse;
+    private int ReservedCount => (_ownerCount * _guaranteedPerOwner) - _guaranteedInUse;
 
     /// <summary>
     /// Guarantee of each owner: a percentage of an equal share, but at least one if there are enough slots.
     /// </summary>
-    internal static int ComputeGuarantee(int limit, int percent, int owners) =>
-        percent == 0 || owners == 0 || owners >= limit ? 0 : (int)Math.Max(1, (long)limit * percent / 100 / owners);
+    internal static int ComputeGuarantee(int limit, int percent, int ownerCount) =>
+        percent == 0 || ownerCount == 0 || ownerCount >= limit
+            ? 0
+            : (int)Math.Max(1, (long)limit * percent / 100 / ownerCount);
 
-    /// <param name="owners">Number of owners with a guarantee, including those without slots.</param>
+    /// <param name="ownerCount">Number of owners with a guarantee, including those without slots.</param>
     /// <param name="guaranteed">Number of slots for each; their sum must not exceed the limit.</param>
-    internal void Configure(int owners, int guaranteed)
+    internal void Configure(int ownerCount, int guaranteed)
     {
-        (_ownerCount, _guaranteed) = (owners, guaranteed);
+        (_ownerCount, _guaranteedPerOwner) = (ownerCount, guaranteed);
         foreach (var (owner, entry) in _allocations)
             entry.Guaranteed = GetGuaranteed(owner);
-        _guaranteedInUse = _allocations.Values.Sum(entry => Math.Min(entry.Increment, entry.Guaranteed));
+        _guaranteedInUse = _allocations.Values.Sum(entry => Math.Min(entry.Count, entry.Guaranteed));
     }
 
-    internal int GetGuaranteed(T owner) => hasGuarantee(owner) ? _guaranteed : 0;
+    internal int GetGuaranteed(T owner) => hasGuarantee(owner) ? _guaranteedPerOwner : 0;
 
-    internal int GetCount(T owner) => _allocations.GetValueOrDefault(owner)?.Increment ?? 0;
+    internal int GetCount(T owner) => _allocations.GetValueOrDefault(owner)?.Count ?? 0;
 
     /// <summary>Maximum number of slots that an owner can ever have: all that are not reserved for others.</summary>
-    internal int GetMax(T owner) => total.Max - ((_ownerCount * _guaranteed) - GetGuaranteed(owner));
+    internal int GetMax(T owner) => total.Max - ((_ownerCount * _guaranteedPerOwner) - GetGuaranteed(owner));
 
     /// <summary>The number of free slots that are not guaranteed to an owner.</summary>
     internal int FreeCount => total.Max - total.Count - ReservedCount;
@@ -75,7 +77,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     internal bool TryAcquire(T owner, long now, (int All, int Own) reserved = default, bool isUrgent = false)
     {
         var allocation = GetOrAdd(owner);
-        var isGuaranteed = allocation.Increment + reserved.Own < allocation.Guaranteed;
+        var isGuaranteed = allocation.Count + reserved.Own < allocation.Guaranteed;
         if (
             (!isGuaranteed && (FreeCount <= reserved.All || (!isUrgent && MustWait(allocation, now))))
             || !total.TryAcquire()
@@ -106,9 +108,9 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     internal void Release(T owner)
     {
         var allocation = _allocations[owner];
-        if (allocation.Increment <= allocation.Guaranteed)
+        if (allocation.Count <= allocation.Guaranteed)
             _guaranteedInUse--;
-        allocation.Increment--;
+        allocation.Count--;
         total.Release();
         RemoveIfEmpty(owner, allocation);
     }
@@ -121,8 +123,8 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     }
 
     /// <summary>
-    /// Finds the owner that must return a slot for one that needs it: the one with the most, if it has at least two
-    /// more. False if there is none, or if one was asked a moment ago.
+    /// Finds the owner with the most slots, who must return one if it has at least two more than this owner. False if
+    /// there is no such owner, or if a slot was requested a moment ago.
     /// </summary>
     internal bool TryFindVictim(T owner, long now, [MaybeNullWhen(false)] out T victim)
     {
@@ -130,15 +132,15 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
         victim = default;
         if (allocation.ReclaimRequestedAt is { } since && now - since < priorityPeriod)
             return false;
-        var max = allocation.Increment + 1;
+        var highestCount = allocation.Count + 1;
         T? found = default;
         foreach (var (other, entry) in _allocations)
         {
-            if (entry.Increment > max && entry.Increment > entry.Guaranteed)
-                (found, max) = (other, entry.Increment);
+            if (entry.Count > highestCount && entry.Count > entry.Guaranteed)
+                (found, highestCount) = (other, entry.Count);
         }
 
-        if (max == allocation.Increment + 1)
+        if (highestCount == allocation.Count + 1)
             return false;
         allocation.ReclaimRequestedAt = now;
         victim = found!;
@@ -153,7 +155,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
             [
                 .. _allocations
                     .Where(pair => IsWaiting(pair.Value, now))
-                    .OrderBy(pair => pair.Value.Increment)
+                    .OrderBy(pair => pair.Value.Count)
                     .Select(pair => pair.Key),
             ];
 
@@ -164,7 +166,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
             return false;
         foreach (var (owner, other) in _allocations)
         {
-            if (other.Increment < allocation.Increment && IsWaiting(other, now))
+            if (other.Count < allocation.Count && IsWaiting(other, now))
                 return true;
             if (other == allocation || IsWaiting(other, now))
                 continue;
@@ -180,9 +182,9 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
 
     private void Increment(Allocation allocation)
     {
-        if (allocation.Increment < allocation.Guaranteed)
+        if (allocation.Count < allocation.Guaranteed)
             _guaranteedInUse++;
-        allocation.Increment++;
+        allocation.Count++;
     }
 
     private Allocation GetOrAdd(T owner)
@@ -195,7 +197,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     /// <summary>Removes an owner that has no slots and needs none, to save memory and time.</summary>
     private void RemoveIfEmpty(T owner, Allocation allocation)
     {
-        if (allocation is { Increment: 0, WaitingSince: null })
+        if (allocation is { Count: 0, WaitingSince: null })
             _allocations.Remove(owner);
     }
 }

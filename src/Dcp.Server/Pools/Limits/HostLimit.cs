@@ -7,8 +7,8 @@ namespace Dcp.Server.Pools;
 /// The connections to one database server, shared by all databases that lead to it (max_host_connections): see
 /// <see cref="FairSlots{T}"/>. If none is free, a database that needs one gets one that another database does not
 /// use. If all are in use, it gets one from the database with the most, as soon as a transaction there has ended. Pools
-/// without a server take <see cref="SharedLimitQueue"/>. One lock for all; it is held when a server is opened or
-/// closed, and for a transaction only while such a pool waits. Any thread.
+/// without a server wait in the <see cref="SharedLimitQueue"/>. All hosts share one lock, which is held when a server
+/// is opened or closed, and for a transaction only while such a pool waits. Any thread.
 /// </summary>
 internal sealed class HostLimit
 {
@@ -25,14 +25,16 @@ internal sealed class HostLimit
     internal HostLimit(string name)
     {
         Name = name;
-        _slots = new FairSlots<Database>(Total, s_priorityPeriod.Ticks, database => !database.Config.IsAuto);
+        _slots = new FairSlots<Database>(TotalLimit, s_priorityPeriod.Ticks, database =>
+            !database.Config.IsAutoCreated
+        );
     }
 
     /// <summary>Name of one of the server's hosts.</summary>
     internal string Name { get; }
 
-    /// <summary>Counts all connections to the server, and has their limit on this node.</summary>
-    internal ConnectionLimit Total { get; } = new(0) { SettingName = "max_host_connections" };
+    /// <summary>The count and limit of this node's connections to the server.</summary>
+    internal ConnectionLimit TotalLimit { get; } = new(0) { SettingName = "max_host_connections" };
 
     /// <summary>The limit that all nodes share (limit_scope = cluster).</summary>
     internal SharedLimit ClusterLimit { get; private set; }
@@ -83,43 +85,47 @@ internal sealed class HostLimit
         ClusterLimit = isClusterWide ? SharedLimit.From(limit, config) : SharedLimit.None;
         // The cluster changes a limit that is already shared.
         if (!isClusterWide || !wasClusterWide)
-            Total.Max = isClusterWide ? ClusterLimit.Guaranteed : limit;
+            TotalLimit.Max = isClusterWide ? ClusterLimit.Guaranteed : limit;
         var guaranteed = isClusterWide ? ClusterLimit.Guaranteed : limit;
-        var owners = group.Entries.Count(entry => !WildcardEntry.IsWildcard(entry.Name));
+        var ownerCount = group.Entries.Count(entry => !WildcardEntry.IsWildcard(entry.Name));
         lock (s_gate)
             _slots.Configure(
-                owners,
-                FairSlots<Database>.ComputeGuarantee(guaranteed, config.Pooler.HostGuaranteed, owners)
+                ownerCount,
+                FairSlots<Database>.ComputeGuarantee(guaranteed, config.Pooler.HostGuaranteedPercent, ownerCount)
             );
     }
 
     /// <summary>
-    /// Follows a changed limit: closes idle servers above it, or opens servers for waiting clients. A busy server above
+    /// Applies a changed limit: closes idle servers above it, or opens servers for waiting clients. A busy server above
     /// the limit is closed when it comes back.
     /// </summary>
     internal void ApplyLimit()
     {
-        var excess = Total.Count - Total.Max;
+        var excess = TotalLimit.Count - TotalLimit.Max;
         foreach (var pool in Pools)
         {
             if (excess < 0)
                 pool.GrowForWaiters();
-            for (var idle = excess > 0 ? pool.Snapshot().Idle : 0; idle > 0 && excess > 0; idle--, excess--)
+            for (
+                var idleCount = excess > 0 ? pool.Snapshot().Idle : 0;
+                idleCount > 0 && excess > 0;
+                idleCount--, excess--
+            )
                 pool.TryEvictOldestIdle(CloseReason.AboveShare);
         }
     }
 
-    /// <summary>Assigns a database's servers to a host, or to none with a limit.</summary>
+    /// <summary>Moves a database's slots to another host limit; null means unlimited.</summary>
     internal static void Assign(Database database, HostLimit? host)
     {
         lock (s_gate)
         {
-            if (ReferenceEquals(database.Host, host))
+            if (ReferenceEquals(database.SharedHostLimit, host))
                 return;
             for (var i = 0; i < database.HostSlotCount; i++)
-                database.Host?._slots.Release(database);
+                database.SharedHostLimit?._slots.Release(database);
             host?._slots.ForceAcquire(database, database.HostSlotCount);
-            database.Host = host;
+            database.SharedHostLimit = host;
         }
     }
 
@@ -130,35 +136,40 @@ internal sealed class HostLimit
     internal static ConnectionLimit? TryAcquire(Pool pool, ServerKind kind, SlotPriority priority, long now)
     {
         var database = pool.Database;
-        var reserved = database.Host is { } hostLimit
-            ? pool.Set.LimitQueue.CountReservedAhead(pool, kind, priority, hostLimit.Total, now)
+        var reserved = database.SharedHostLimit is { } hostLimit
+            ? pool.Set.LimitQueue.CountReservedAhead(pool, kind, priority, hostLimit.TotalLimit, now)
             : default;
         HostLimit host;
         lock (s_gate)
         {
             if (
-                database.Host?._slots.TryAcquire(database, Now(pool), reserved, priority == SlotPriority.FirstServer)
-                != false
+                database.SharedHostLimit?._slots.TryAcquire(
+                    database,
+                    GetTimeSpanTicks(pool),
+                    reserved,
+                    priority == SlotPriority.FirstServer
+                ) != false
             )
             {
                 database.HostSlotCount++;
                 return null;
             }
 
-            host = database.Host;
+            host = database.SharedHostLimit;
         }
 
         // This needs the locks of other pools. No other server is closed just to reach min_pool_size.
         if (priority != SlotPriority.Spare)
             pool.Reactors[0].Post(() => host.ReclaimSlot(pool, kind, priority));
-        return host.Total;
+        return host.TotalLimit;
     }
 
     /// <summary>The database has more connections to its host than it is guaranteed.</summary>
     internal static bool IsAboveGuarantee(Database database)
     {
         lock (s_gate)
-            return database.Host?._slots is { } slots && slots.GetCount(database) > slots.GetGuaranteed(database);
+            return database.SharedHostLimit?._slots is { } slots
+                && slots.GetCount(database) > slots.GetGuaranteed(database);
     }
 
     /// <summary>Acquires a slot regardless of the limit, because the server is already open.</summary>
@@ -166,7 +177,7 @@ internal sealed class HostLimit
     {
         lock (s_gate)
         {
-            database.Host?._slots.ForceAcquire(database, 1);
+            database.SharedHostLimit?._slots.ForceAcquire(database, 1);
             database.HostSlotCount++;
         }
     }
@@ -180,10 +191,10 @@ internal sealed class HostLimit
         lock (s_gate)
         {
             pool.Database.HostSlotCount--;
-            if (pool.Database.Host is { } host)
+            if (pool.Database.SharedHostLimit is { } host)
             {
                 host._slots.Release(pool.Database);
-                waiting = host._slots.FindWaiting(Now(pool));
+                waiting = host._slots.FindWaiting(GetTimeSpanTicks(pool));
             }
         }
 
@@ -197,7 +208,7 @@ internal sealed class HostLimit
     /// </summary>
     internal static SizeBounds ClampBounds(Pool pool, SizeBounds bounds)
     {
-        if (pool.Database.Host is not { } host)
+        if (pool.Database.SharedHostLimit is not { } host)
             return bounds;
         int max;
         lock (s_gate)
@@ -221,11 +232,11 @@ internal sealed class HostLimit
             return;
         if (priority == SlotPriority.Background)
         {
-            FindEvictionCandidates(requester).Unused?.TryEvictOldestIdle(Total.EvictionReason);
+            FindEvictionCandidates(requester).PoolWithUnused?.TryEvictOldestIdle(TotalLimit.EvictionReason);
             return;
         }
 
-        var now = Now(requester);
+        var now = GetTimeSpanTicks(requester);
         lock (s_gate)
             _slots.MarkWaiting(requester.Database, now);
         var candidates = FindEvictionCandidates(requester);
@@ -235,9 +246,9 @@ internal sealed class HostLimit
                 !candidates.HasMultiServerPool
                 || requester.Reactors[0].Clock.GetTimestamp() - claimedAt >= queue.GracePeriod
             );
-        if ((candidates.Spare ?? (canEvictAny ? candidates.Any : null)) is { } idle)
+        if ((candidates.PoolWithSpare ?? (canEvictAny ? candidates.AnyIdlePool : null)) is { } idlePool)
         {
-            idle.TryEvictOldestIdle(Total.EvictionReason);
+            idlePool.TryEvictOldestIdle(TotalLimit.EvictionReason);
             return;
         }
 
@@ -294,5 +305,5 @@ internal sealed class HostLimit
     }
 
     /// <summary>The time in ticks of a TimeSpan, whatever unit the clock uses.</summary>
-    private static long Now(Pool pool) => pool.Reactors[0].Clock.GetElapsedTime(0).Ticks;
+    private static long GetTimeSpanTicks(Pool pool) => pool.Reactors[0].Clock.GetElapsedTime(0).Ticks;
 }

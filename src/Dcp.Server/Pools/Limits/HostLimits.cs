@@ -23,14 +23,14 @@ internal sealed class HostLimits
     /// Divides the limits among this number of processes, if peer_divide_limit says so. Called regularly, because a
     /// server above the limit may become idle at any time.
     /// </summary>
-    internal void DivideAmongPeers(int peers)
+    internal void DivideAmongPeers(int peerCount)
     {
         lock (_gate)
         {
-            var before = Interlocked.Exchange(ref _peerCount, peers);
+            var previousCount = Interlocked.Exchange(ref _peerCount, peerCount);
             if (_config is not { Pooler.PeerDivideLimit: true })
                 return;
-            if (before != peers)
+            if (previousCount != peerCount)
                 Apply(_config);
         }
 

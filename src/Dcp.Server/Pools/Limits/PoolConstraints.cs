@@ -12,7 +12,7 @@ internal interface IPoolConstraints
     /// <summary>More servers are open than a limit shared by all nodes or databases allows.</summary>
     bool IsLimitExceeded { get; }
 
-    /// <summary>Acquires a slot for one more server. Null if there was one.</summary>
+    /// <summary>Acquires a slot for one more server. Returns null on success.</summary>
     SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority);
 
     /// <summary>
@@ -24,7 +24,7 @@ internal interface IPoolConstraints
 
     /// <summary>Creates a server that is to be opened.</summary>
     /// <param name="reactorIndex">Index of its reactor.</param>
-    /// <param name="client">The client that has the server alone, or null.</param>
+    /// <param name="client">The client that the server is dedicated to, or null.</param>
     PooledServer CreateServer(int reactorIndex, Waiter? client);
 }
 
@@ -53,14 +53,14 @@ internal enum SlotPriority : byte
 /// <param name="RetryDelay">Time until the next one may be opened.</param>
 internal readonly record struct SlotRejection(ConnectionLimit? Limit, TimeSpan RetryDelay);
 
-/// <summary>The terms of a running pool. Any thread.</summary>
+/// <summary>The constraints of a running pool. Any thread.</summary>
 internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
 {
-    /// <summary>The pool's record at shared limits.</summary>
+    /// <summary>The pool's recent demand for slots under shared limits.</summary>
     internal SlotDemandHistory DemandHistory { get; } = new(pool.Set.LimitQueue);
 
     /// <summary>The number of servers allowed beyond the pool's size (pinned_overflow). On the first reactor.</summary>
-    internal int Overflow
+    internal int OverflowCount
     {
         get => pool.Settings.PoolSize > 0 ? field : 0;
         set;
@@ -75,7 +75,7 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
 
     public bool IsLimitExceeded =>
         (pool.HasClusterLimits && (pool.ClusterShare.IsExceeded || pool.Database.ServerLimit.IsExceeded))
-        || pool.Database.Host is { Total.IsExceeded: true };
+        || pool.Database.SharedHostLimit is { TotalLimit.IsExceeded: true };
 
     public SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority)
     {
@@ -112,7 +112,7 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         ?? (pool.IsBackground && !isOnlyServer ? YieldToForeground(now) : null);
 
     /// <summary>
-    /// Acquires a slot under the limits of the pool, its database and its user. Null if there was one.
+    /// Acquires a slot under the limits of the pool, its database and its user. Returns null on success.
     /// </summary>
     private SlotRejection? TryAcquireLocal(ServerKind kind, SlotPriority priority, long now)
     {
@@ -143,7 +143,7 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
             ? new ServerConnection(pool, client.Reactor)
             {
                 ReactorIndex = reactorIndex,
-                DedicatedStartup = client.DedicatedStartup,
+                DedicatedStartupParameters = client.DedicatedStartupParameters,
                 IsListening = client.ListenEndPoint is not null,
                 RequiredEndPoint = client.ListenEndPoint,
             }
@@ -171,7 +171,7 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
     internal bool IsAnyLimitContended(long now) =>
         pool.Database.ServerLimit.IsContended(now)
         || pool.User.ServerLimit.IsContended(now)
-        || pool.Database.Host?.Total.IsContended(now) == true;
+        || pool.Database.SharedHostLimit?.TotalLimit.IsContended(now) == true;
 
     /// <summary>Kept apart from <see cref="TryYield"/>, which every transaction calls.</summary>
     private ConnectionLimit? YieldToClaim(PooledServer server, bool isOnlyServer, bool hasWaiters, long now)
@@ -195,11 +195,11 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         var database = pool.Database;
         return IsFullAndContended(database.ServerLimit) ? database.ServerLimit
             : IsFullAndContended(pool.User.ServerLimit) ? pool.User.ServerLimit
-            : database.Host is { } hostLimit
-            && hostLimit.Total.IsContended(now)
+            : database.SharedHostLimit is { } hostLimit
+            && hostLimit.TotalLimit.IsContended(now)
             && hostLimit.IsFull
             && HostLimit.IsAboveGuarantee(database)
-                ? hostLimit.Total
+                ? hostLimit.TotalLimit
             : null;
 
         bool IsFullAndContended(ConnectionLimit limit) =>

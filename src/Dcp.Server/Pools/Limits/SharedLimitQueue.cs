@@ -3,9 +3,9 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// The queue of pools that need their first server, and are rejected by a limit that they share with others
 /// (max_db_connections, max_user_connections, max_host_connections). Each has a claim. A free slot is reserved for the
-/// oldest claim, and other pools close a server for it at the end of a transaction. One order holds for all limits, so
-/// two pools never block each other. Times are timestamps of the clock. Any thread; no other lock is taken under this
-/// one.
+/// oldest claim, and other pools close a server for it at the end of a transaction. All limits share one queue, so
+/// two pools never block each other. Times are timestamps of the clock. Any thread; no other lock is taken while the
+/// queue's lock is held.
 /// </summary>
 internal sealed class SharedLimitQueue(PoolTime time)
 {
@@ -13,7 +13,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     {
         internal Database Database => pool.Database;
 
-        internal long Since => since;
+        internal long ClaimedAt => since;
 
         internal long RenewedAt { get; set; }
 
@@ -81,7 +81,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     internal long? GetClaimedAt(Pool pool, ServerKind kind)
     {
         lock (_gate)
-            return _claims.GetValueOrDefault((pool, kind))?.Since;
+            return _claims.GetValueOrDefault((pool, kind))?.ClaimedAt;
     }
 
     /// <summary>
@@ -98,7 +98,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     {
         if (limit.Max == 0 || limit.Count >= limit.Max)
             return default;
-        // Otherwise min_pool_size or the background would take back each slot that was freed for waiting clients.
+        // Otherwise min_pool_size or background pools would take back each slot that was freed for waiting clients.
         var (all, sameDatabase) = (priority < SlotPriority.Additional && limit.IsContended(now) ? limit.Max : 0, 0);
         if (!_hasClaims)
             return (all, sameDatabase);
@@ -132,14 +132,17 @@ internal sealed class SharedLimitQueue(PoolTime time)
         {
             foreach (var (_, claim) in _claims)
             {
-                if (claim.Since > claimedBefore)
+                if (claim.ClaimedAt > claimedBefore)
                     break;
                 if (claim is not { HasPendingEviction: false, Limit: { } limit })
                     continue;
                 claim.HasPendingEviction =
                     limit == database.ServerLimit
                     || limit == pool.User.ServerLimit
-                    || (limit == database.Host?.Total && (isAboveHostGuarantee || claim.Database == database));
+                    || (
+                        limit == database.SharedHostLimit?.TotalLimit
+                        && (isAboveHostGuarantee || claim.Database == database)
+                    );
                 if (claim.HasPendingEviction)
                     return limit;
             }

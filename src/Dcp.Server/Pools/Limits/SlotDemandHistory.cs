@@ -9,18 +9,18 @@ internal sealed class SlotDemandHistory(SharedLimitQueue queue)
     private const long Never = long.MinValue / 2;
 
     private long _closedAt = Never;
-    private int _quickReopens;
+    private int _quickReopenCount;
     private long _rejectedSince = Never;
-    private long _rejectedAt = Never;
+    private long _lastRejectedAt = Never;
 
     /// <summary>
-    /// The pool has repeatedly needed a server soon after its last one was closed. It keeps the next one for a whole
-    /// turn, even between two requests.
+    /// The pool has repeatedly needed a server soon after its last one was closed. It keeps the next server for a whole
+    /// time slice, even between two requests.
     /// </summary>
-    internal bool IsBusy => _quickReopens >= 2;
+    internal bool IsBusy => _quickReopenCount >= 2;
 
     /// <summary>The pool has been rejected again and again for a while.</summary>
-    internal bool IsStarved => _rejectedAt - _rejectedSince >= queue.GracePeriod;
+    internal bool IsStarved => _lastRejectedAt - _rejectedSince >= queue.GracePeriod;
 
     internal void OnServerClosed(long now) => _closedAt = now;
 
@@ -28,15 +28,15 @@ internal sealed class SlotDemandHistory(SharedLimitQueue queue)
     internal void OnFirstServerNeeded(long now)
     {
         if (_closedAt != Never)
-            _quickReopens = now - _closedAt < queue.TimeSlice ? Math.Min(_quickReopens + 1, 2) : 0;
+            _quickReopenCount = now - _closedAt < queue.TimeSlice ? Math.Min(_quickReopenCount + 1, 2) : 0;
         _closedAt = Never;
     }
 
     /// <summary>Records a rejection. A pool with waiting clients asks at least three times a second.</summary>
     internal void OnRejected(long now)
     {
-        if (now - _rejectedAt > queue.TimeSlice / 2)
+        if (now - _lastRejectedAt > queue.TimeSlice / 2)
             _rejectedSince = now;
-        _rejectedAt = now;
+        _lastRejectedAt = now;
     }
 }

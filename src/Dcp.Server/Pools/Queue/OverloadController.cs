@@ -1,13 +1,13 @@
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The overload of a pool. It begins with <see cref="WastedWorkDetector"/>, and ends when clients no longer time out.
-/// Under the pool's lock.
+/// Controls a pool's load shedding. An overload begins when <see cref="WastedWorkDetector"/> detects one, and ends when
+/// clients no longer time out. Under the pool's lock.
 /// </summary>
 internal sealed class OverloadController(WaitQueue queue, PoolTime time)
 {
-    private readonly WastedWorkDetector _waste = new(time);
-    private readonly OverloadTimeout _timeout = new();
+    private readonly WastedWorkDetector _wasteDetector = new(time);
+    private readonly OverloadTimeout _clientTimeout = new();
 
     /// <summary>Exists during an overload, whichever order the queue has.</summary>
     private SheddingEvaluator? _evaluator;
@@ -16,7 +16,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     internal bool CanShed { get; set; }
 
     /// <summary>The pool sheds load, and clients are waiting now.</summary>
-    internal bool IsShedding => queue is { Order: not null, Count: > 0 };
+    internal bool IsShedding => queue is { OverloadOrder: not null, Count: > 0 };
 
     /// <summary>The requests that were given up so far because of the queue, or rejected after queue_timeout.</summary>
     internal AbandonedRequests Abandoned { get; private set; }
@@ -28,7 +28,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
         if (server.LeasedAt is not { } leasedAt)
             return;
         var duration = Math.Max(0, now - leasedAt);
-        _waste.AddSuccess(duration);
+        _wasteDetector.AddSuccess(duration);
         _evaluator?.AddServed(duration, isSuccess: true);
         Evaluate(serverCount, now);
     }
@@ -47,7 +47,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     internal void OnRejected(Waiter client, int serverCount, long now)
     {
         RecordAbandoned(client, now);
-        _waste.AddAbandoned(now - client.WaitingSince, duration: 0);
+        _wasteDetector.AddAbandoned(now - client.WaitingSince, duration: 0);
         Evaluate(serverCount, now);
     }
 
@@ -64,7 +64,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
             RecordAbandoned(client, now);
         if (queue.Count == 0)
             return;
-        _waste.AddAbandoned(waited, duration);
+        _wasteDetector.AddAbandoned(waited, duration);
         // The short time of a transaction that was served too late says nothing about its duration.
         if (waited <= duration)
             _evaluator?.AddServed(duration, isSuccess: false);
@@ -74,17 +74,20 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     /// <summary>Sets the application of a client, which may have just begun to wait.</summary>
     internal void SetApplication(Waiter client, string application, bool isBackground)
     {
-        var order = client.OverloadNode?.Queue is null ? null : queue.Order;
+        var order = client.OverloadNode?.Queue is null ? null : queue.OverloadOrder;
         order?.Remove(client);
         (client.Application, client.IsBackground) = (application, isBackground);
         order?.Add(client);
     }
 
-    /// <summary>Ends an overload that is over, or chooses its better order. Called a few times a second.</summary>
+    /// <summary>
+    /// Ends the overload if clients no longer time out, or else re-evaluates the queue order. Called a few times a
+    /// second.
+    /// </summary>
     internal void OnHeartbeat(long now)
     {
-        if (CanShed && _timeout.HasRecentTimeouts(now))
-            _evaluator?.Update(period: _timeout.Value, queue.Count, now);
+        if (CanShed && _clientTimeout.HasRecentTimeouts(now))
+            _evaluator?.Update(period: _clientTimeout.Value, queue.Count, now);
         else
             _evaluator = null;
         ApplyOrder(now);
@@ -98,14 +101,14 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
             client.Application
         );
         if (_evaluator is not null)
-            _timeout.OnAbandoned(now - client.WaitingSince, now);
+            _clientTimeout.OnAbandoned(now - client.WaitingSince, now);
     }
 
     private void Evaluate(int serverCount, long now)
     {
-        if (_waste.Evaluate(serverCount, now) is not { } timeout || !CanShed)
+        if (_wasteDetector.Evaluate(serverCount, now) is not { } timeout || !CanShed)
             return;
-        _timeout.Set(timeout, now);
+        _clientTimeout.Set(timeout, now);
         _evaluator ??= new SheddingEvaluator(queue.Count, now);
         ApplyOrder(now);
     }
@@ -113,17 +116,17 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     private void ApplyOrder(long now)
     {
         var shouldShed = _evaluator is { PrefersFifo: false };
-        if (shouldShed && queue.Order is null)
+        if (shouldShed && queue.OverloadOrder is null)
         {
-            queue.Order = new OverloadOrder(_timeout, _waste, time, now);
+            queue.OverloadOrder = new OverloadOrder(_clientTimeout, _wasteDetector, time, now);
             foreach (var client in queue.All.OrderBy(client => client.Sequence))
-                queue.Order.Add(client);
+                queue.OverloadOrder.Add(client);
         }
-        else if (!shouldShed && queue.Order is { } order)
+        else if (!shouldShed && queue.OverloadOrder is { } order)
         {
             foreach (var client in queue.All)
                 order.Remove(client);
-            queue.Order = null;
+            queue.OverloadOrder = null;
         }
     }
 }

@@ -25,16 +25,16 @@ internal sealed class OverloadOrder(
     /// <summary>Maximum number of positions that are searched for a client on the server's own reactor.</summary>
     private const int MaxSearchDistance = 16;
 
-    private readonly long _period = time.ToTicks(TimeSpan.FromMilliseconds(250));
+    private readonly long _measurePeriod = time.ToTicks(TimeSpan.FromMilliseconds(250));
     private readonly Dictionary<(string? Name, bool IsBackground), ApplicationQueue> _queues = [];
 
     /// <summary>The applications with a client that can still be served in time. The first one is next.</summary>
-    private readonly IntrusiveList<ApplicationQueue> _rotation = new();
-    private readonly IntrusiveList<ApplicationQueue> _background = new();
+    private readonly IntrusiveList<ApplicationQueue> _foregroundRotation = new();
+    private readonly IntrusiveList<ApplicationQueue> _backgroundRotation = new();
     private long _measuredAt = since;
     private int _servedCount;
 
-    /// <summary>The average time between two turns; 0 until it is measured.</summary>
+    /// <summary>The average time between two server assignments; 0 until it is measured.</summary>
     private long _serviceInterval;
 
     /// <summary>The time that a transaction may need: at least twice the average.</summary>
@@ -69,18 +69,19 @@ internal sealed class OverloadOrder(
     /// <summary>Chooses the client that gets a free server. At least one client must be waiting.</summary>
     /// <param name="reactorIndex">Index of the server's reactor.</param>
     /// <param name="serverCount">The number of the pool's servers.</param>
-    internal Waiter Choose(WaitQueue waiting, int reactorIndex, int serverCount, long now)
+    internal Waiter Choose(WaitQueue waitQueue, int reactorIndex, int serverCount, long now)
     {
         Measure(serverCount, now);
         var timeout = timeoutEstimate.Value;
-        var oldest = waiting.First(ServerKind.Shared)!;
+        var oldest = waitQueue.First(ServerKind.Shared)!;
         if (oldest.IsFinishingLogin || now - oldest.WaitingSince > timeoutEstimate.LongWaitThreshold)
             return oldest;
 
         // A client needs time for its transaction too.
         var maxWait = timeout - (timeout / 10) - _transactionTime;
-        var isQueueShort = _serviceInterval > 0 && waiting.Count * _serviceInterval < timeout && maxWait > timeout / 4;
-        while ((_rotation.First ?? _background.First) is { } queue)
+        var isQueueShort =
+            _serviceInterval > 0 && waitQueue.Count * _serviceInterval < timeout && maxWait > timeout / 4;
+        while ((_foregroundRotation.First ?? _backgroundRotation.First) is { } queue)
         {
             var node = isQueueShort
                 ? FindOldestSince(queue, now - maxWait)
@@ -92,7 +93,7 @@ internal sealed class OverloadOrder(
             return PreferSameReactor(node, reactorIndex, 2 * serverCount, isForward: isQueueShort);
         }
 
-        return waiting.Newest!;
+        return waitQueue.Newest!;
     }
 
     /// <summary>The oldest client of an application that has asked at this time or later, or null.</summary>
@@ -114,7 +115,9 @@ internal sealed class OverloadOrder(
         return null;
     }
 
-    /// <summary>Prefers a neighbour on the server's reactor, for the reason of decision 008.</summary>
+    /// <summary>
+    /// Prefers a nearby client on the server's reactor, so that the server need not move (decision 008).
+    /// </summary>
     /// <param name="maxOvertake">Maximum number of positions by which the neighbour may overtake.</param>
     private static Waiter PreferSameReactor(
         ApplicationQueueNode chosen,
@@ -136,12 +139,12 @@ internal sealed class OverloadOrder(
     }
 
     /// <summary>
-    /// Counts a turn, and measures their interval a few times a second. Clients that were too late by the old
-    /// statistics are then judged again.
+    /// Counts a served client, and measures the service interval a few times a second. Clients that were too late by
+    /// the old statistics are then judged again.
     /// </summary>
     private void Measure(int serverCount, long now)
     {
-        if (++_servedCount < serverCount || now - _measuredAt < _period)
+        if (++_servedCount < serverCount || now - _measuredAt < _measurePeriod)
             return;
         _serviceInterval = Math.Max(1, (now - _measuredAt) / _servedCount);
         _transactionTime = Math.Max(2 * serverCount * _serviceInterval, waste.MaxUsualDuration ?? 0);
@@ -155,7 +158,7 @@ internal sealed class OverloadOrder(
     }
 
     private IntrusiveList<ApplicationQueue> GetRotation(ApplicationQueue queue) =>
-        queue.IsBackground ? _background : _rotation;
+        queue.IsBackground ? _backgroundRotation : _foregroundRotation;
 
     private void SetFirstViable(ApplicationQueue queue, ApplicationQueueNode? node)
     {

@@ -6,8 +6,8 @@ namespace Dcp.Server.Pools;
 /// </summary>
 /// <remarks>
 /// Wasted work shows that the estimate is too short. Nothing shows that it is too long, as after a stall in which
-/// patient clients timed out too. They would then keep timing out, although the order of arrival would serve them. So
-/// the estimate is lowered from time to time if most clients give up sooner.
+/// clients with long timeouts gave up too. Those would keep timing out, although FIFO order would serve them. So the
+/// estimate is lowered from time to time if most clients give up sooner.
 /// </remarks>
 internal sealed class OverloadTimeout
 {
@@ -22,7 +22,7 @@ internal sealed class OverloadTimeout
 
     internal long Value { get; private set; }
 
-    /// <summary>A client that has waited longer than this is patient.</summary>
+    /// <summary>A client that has waited longer than this evidently has a longer timeout than the others.</summary>
     internal long LongWaitThreshold => Value + (Value / 16);
 
     /// <summary>Clients have timed out lately, so the overload continues.</summary>

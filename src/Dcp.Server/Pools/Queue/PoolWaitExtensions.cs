@@ -21,7 +21,7 @@ internal static class PoolWaitExtensions
     /// </summary>
     internal static bool TryCancelWait(this Pool pool, Waiter waiter)
     {
-        // The claim of other clients lapses later, so that those that give up and retry keep their pool's turn.
+        // A claim for shared servers expires later, so that clients that retry keep their pool's queue position.
         if (waiter.Kind != ServerKind.Shared)
             pool.Set.LimitQueue.Remove(pool, waiter.Kind);
         // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
@@ -32,7 +32,7 @@ internal static class PoolWaitExtensions
         if (waiter.Server is not { } server)
             return true;
         waiter.Server = null;
-        if (server.DedicatedStartup is null)
+        if (server.DedicatedStartupParameters is null)
             pool.Return(server);
         else
             pool.Discard(server, CloseReason.ClientLeft);

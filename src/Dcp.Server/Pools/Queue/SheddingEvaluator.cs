@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Decides whether the order of arrival answers more transactions than load shedding. Times are in ticks of the clock.
+/// Decides whether FIFO order completes more transactions than load shedding. Times are in ticks of the clock.
 /// Under the pool's lock.
 /// </summary>
 /// <remarks>
@@ -17,18 +17,18 @@ internal sealed class SheddingEvaluator(int waitingAtStart, long since)
     /// <summary>The factor by which the prediction has to exceed shedding, because it is only a rough one.</summary>
     private const double MinGain = 1.125;
 
-    /// <summary>Number of periods for which no prediction is made after one has not held.</summary>
+    /// <summary>Number of periods for which no prediction is made after a wrong one.</summary>
     private const int PausedPeriods = 16;
 
     /// <summary>The period's transactions and their total duration, by the binary logarithm of the duration.</summary>
-    private readonly (int Count, long Time)[] _served = new (int, long)[64];
+    private readonly (int Count, long Time)[] _servedByDuration = new (int, long)[64];
 
     private long _periodStart = since;
     private long _nextPredictionAt = long.MinValue;
-    private int _successes;
+    private int _successCount;
 
     /// <summary>The requests that clients have given up in the queue, less those that waited at the start.</summary>
-    private int _unserved = -waitingAtStart;
+    private int _unservedCount = -waitingAtStart;
 
     /// <summary>The successes per tick in the last period of shedding.</summary>
     private double _sheddingRate;
@@ -37,31 +37,33 @@ internal sealed class SheddingEvaluator(int waitingAtStart, long since)
 
     internal void AddServed(long duration, bool isSuccess)
     {
-        ref var bucket = ref _served[BitOperations.Log2((ulong)duration)];
+        ref var bucket = ref _servedByDuration[BitOperations.Log2((ulong)duration)];
         bucket = (bucket.Count + 1, bucket.Time + duration);
-        _successes += isSuccess ? 1 : 0;
+        _successCount += isSuccess ? 1 : 0;
     }
 
-    internal void AddUnserved() => _unserved++;
+    internal void AddUnserved() => _unservedCount++;
 
     /// <summary>Decides again if the period has lasted this long.</summary>
-    internal void Update(long period, int waiting, long now)
+    internal void Update(long period, int waitingCount, long now)
     {
         if (now - _periodStart < period)
             return;
-        var rate = (double)_successes / (now - _periodStart);
+        var rate = (double)_successCount / (now - _periodStart);
         if (!PrefersFifo)
         {
             _sheddingRate = rate;
-            PrefersFifo = now >= _nextPredictionAt && PredictFifoSuccesses(_unserved + waiting) > _successes * MinGain;
+            PrefersFifo =
+                now >= _nextPredictionAt
+                && PredictFifoSuccesses(_unservedCount + waitingCount) > _successCount * MinGain;
         }
         else if (rate <= _sheddingRate)
         {
             (PrefersFifo, _nextPredictionAt) = (false, now + (PausedPeriods * period));
         }
 
-        Array.Clear(_served);
-        (_periodStart, _successes, _unserved) = (now, 0, -waiting);
+        Array.Clear(_servedByDuration);
+        (_periodStart, _successCount, _unservedCount) = (now, 0, -waitingCount);
     }
 
     /// <summary>
@@ -70,19 +72,22 @@ internal sealed class SheddingEvaluator(int waitingAtStart, long since)
     /// </summary>
     private double PredictFifoSuccesses(int unserved)
     {
-        var (count, time) = (_served.Sum(bucket => bucket.Count), _served.Sum(bucket => bucket.Time));
+        var (count, time) = (
+            _servedByDuration.Sum(bucket => bucket.Count),
+            _servedByDuration.Sum(bucket => bucket.Time)
+        );
         if (count == 0 || unserved <= 0)
             return 0;
-        var demand = (double)(count + unserved) / count;
+        var demandRatio = (double)(count + unserved) / count;
         var (finished, spent) = (0, 0L);
-        foreach (var bucket in _served.Where(bucket => bucket.Count > 0))
+        foreach (var bucket in _servedByDuration.Where(bucket => bucket.Count > 0))
         {
             var cutOff = (double)bucket.Time / bucket.Count;
-            if ((spent + (cutOff * (count - finished))) * demand > time)
+            if ((spent + (cutOff * (count - finished))) * demandRatio > time)
                 break;
             (finished, spent) = (finished + bucket.Count, spent + bucket.Time);
         }
 
-        return finished * demand;
+        return finished * demandRatio;
     }
 }

@@ -8,14 +8,14 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class WaitQueue
 {
-    private readonly IntrusiveList<Waiter>[] _queues;
+    private readonly IntrusiveList<Waiter>[] _queuesByReactor;
     private readonly IntrusiveList<Waiter> _dedicated = new();
     private readonly IntrusiveList<Waiter> _listening = new();
 
     /// <summary>For each queue, the number of the first client; <see cref="long.MaxValue"/> if it is empty.</summary>
     private readonly long[] _headSequences;
 
-    /// <summary>The number of clients in the last two lists.</summary>
+    /// <summary>The number of clients that wait for a dedicated or a listening server.</summary>
     private int _nonSharedCount;
 
     /// <summary>Begins at 1. A client that never waited has number 0, and is put back at the head.</summary>
@@ -23,7 +23,7 @@ internal sealed class WaitQueue
 
     internal WaitQueue(int reactorCount)
     {
-        _queues = [.. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<Waiter>())];
+        _queuesByReactor = [.. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<Waiter>())];
         _headSequences = [.. Enumerable.Repeat(long.MaxValue, reactorCount)];
     }
 
@@ -33,8 +33,10 @@ internal sealed class WaitQueue
     /// <summary>The number of clients that want a server of their own.</summary>
     internal int DedicatedCount => _dedicated.Count;
 
-    /// <summary>The order during an <see cref="OverloadController"/>; null for first come, first served.</summary>
-    internal OverloadOrder? Order { get; set; }
+    /// <summary>
+    /// The order that <see cref="OverloadController"/> sets during an overload; null for first come, first served.
+    /// </summary>
+    internal OverloadOrder? OverloadOrder { get; set; }
 
     /// <summary>The last to arrive of the clients that can use any server, or null.</summary>
     internal Waiter? Newest
@@ -42,7 +44,7 @@ internal sealed class WaitQueue
         get
         {
             Waiter? found = null;
-            foreach (var queue in _queues)
+            foreach (var queue in _queuesByReactor)
             {
                 if (queue.Last is { } last && (found is null || last.Sequence > found.Sequence))
                     found = last;
@@ -56,13 +58,13 @@ internal sealed class WaitQueue
     internal bool HasOnlyShared => _nonSharedCount == 0;
 
     /// <summary>All clients that can use any server. Those of one reactor are in their order.</summary>
-    internal IEnumerable<Waiter> All => _queues.SelectMany(queue => queue.All);
+    internal IEnumerable<Waiter> All => _queuesByReactor.SelectMany(queue => queue.All);
 
     /// <summary>The client that has waited longest for a kind of server, or null.</summary>
     internal Waiter? First(ServerKind kind) =>
         kind switch
         {
-            ServerKind.Shared => Count == 0 ? null : _queues[FindOldestQueue()].First,
+            ServerKind.Shared => Count == 0 ? null : _queuesByReactor[FindOldestQueueIndex()].First,
             ServerKind.Dedicated => _dedicated.First,
             _ => _listening.First,
         };
@@ -126,7 +128,7 @@ internal sealed class WaitQueue
 
         _headSequences[client.ReactorIndex] = queue.First?.Sequence ?? long.MaxValue;
         Count--;
-        Order?.Remove(client);
+        OverloadOrder?.Remove(client);
         return true;
     }
 
@@ -143,12 +145,14 @@ internal sealed class WaitQueue
     /// The client that gets a free server of this reactor: the one that has waited longest of all, unless one on the
     /// same reactor came at most <paramref name="maxOvertake"/> positions later. Null if no client waits.
     /// </summary>
-    internal Waiter? ChooseFor(int reactor, int maxOvertake)
+    internal Waiter? ChooseFor(int reactorIndex, int maxOvertake)
     {
         if (Count == 0)
             return null;
-        var oldest = FindOldestQueue();
-        return _queues[_headSequences[reactor] - maxOvertake <= _headSequences[oldest] ? reactor : oldest].First;
+        var oldestIndex = FindOldestQueueIndex();
+        return _queuesByReactor[
+            _headSequences[reactorIndex] - maxOvertake <= _headSequences[oldestIndex] ? reactorIndex : oldestIndex
+        ].First;
     }
 
     private void OnAdded(Waiter client, IntrusiveList<Waiter> queue, bool isFirst)
@@ -161,18 +165,18 @@ internal sealed class WaitQueue
 
         _headSequences[client.ReactorIndex] = queue.First!.Sequence;
         Count++;
-        Order?.Add(client, isFirst);
+        OverloadOrder?.Add(client, isFirst);
     }
 
     private IntrusiveList<Waiter> GetQueue(Waiter client) =>
         client.Kind switch
         {
-            ServerKind.Shared => _queues[client.ReactorIndex],
+            ServerKind.Shared => _queuesByReactor[client.ReactorIndex],
             ServerKind.Dedicated => _dedicated,
             _ => _listening,
         };
 
-    private int FindOldestQueue()
+    private int FindOldestQueueIndex()
     {
         var oldest = 0;
         for (var i = 1; i < _headSequences.Length; i++)

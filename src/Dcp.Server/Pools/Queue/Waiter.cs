@@ -68,7 +68,7 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// The startup parameters of the server that the client wants for itself alone (replication); null if any server
     /// will do.
     /// </summary>
-    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartup { get; set; }
+    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartupParameters { get; set; }
 
     /// <summary>
     /// The only address for a server that listens for all clients; null if the server is for a client.
@@ -99,7 +99,9 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// <summary>The client has waited longer than queue_timeout.</summary>
     internal bool IsOverdue { get; set; }
 
-    /// <summary>Counts a server that was lost on its way. True if there were several in this wait.</summary>
+    /// <summary>
+    /// Counts a server that was lost during its handoff. True once this wait has reached the maximum.
+    /// </summary>
     internal bool RecordLostServer()
     {
         (_lostWaitSince, _lostCount) = (WaitingSince, _lostWaitSince == WaitingSince ? _lostCount + 1 : 1);

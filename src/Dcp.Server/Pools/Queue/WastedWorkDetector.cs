@@ -27,7 +27,7 @@ internal sealed class WastedWorkDetector(PoolTime time)
     /// <summary>
     /// The number of successful transactions by the binary logarithm of their duration. Each window halves it.
     /// </summary>
-    private readonly float[] _durations = new float[64];
+    private readonly float[] _durationHistogram = new float[64];
 
     private long _windowStart;
     private int _endedCount;
@@ -42,10 +42,10 @@ internal sealed class WastedWorkDetector(PoolTime time)
     {
         get
         {
-            var (all, longer) = (_durations.Sum(), 0f);
-            for (var i = _durations.Length - 1; i >= 0 && all >= 1; i--)
+            var (all, longer) = (_durationHistogram.Sum(), 0f);
+            for (var i = _durationHistogram.Length - 1; i >= 0 && all >= 1; i--)
             {
-                if ((longer += _durations[i]) * UsualOneIn >= all)
+                if ((longer += _durationHistogram[i]) * UsualOneIn >= all)
                     return 2L << i;
             }
 
@@ -53,8 +53,8 @@ internal sealed class WastedWorkDetector(PoolTime time)
         }
     }
 
-    /// <summary>Counts a transaction that its client has waited for.</summary>
-    internal void AddSuccess(long duration) => _durations[BitOperations.Log2((ulong)duration)]++;
+    /// <summary>Counts a transaction that completed before its client gave up.</summary>
+    internal void AddSuccess(long duration) => _durationHistogram[BitOperations.Log2((ulong)duration)]++;
 
     /// <summary>Counts a transaction that its client has given up.</summary>
     /// <param name="waited">The time in the queue.</param>
@@ -68,9 +68,10 @@ internal sealed class WastedWorkDetector(PoolTime time)
     }
 
     /// <summary>
-    /// Ends the count of a transaction. Returns the clients' timeout if there is an overload now; otherwise null.
+    /// Counts an ended transaction. Returns the clients' timeout if there is an overload now; otherwise null.
     /// </summary>
-    /// <param name="serverCount">The number of the pool's servers. A deploy may end the clients of all at once.</param>
+    /// <param name="serverCount">The number of the pool's servers. A deploy may disconnect that many clients at
+    /// once.</param>
     internal long? Evaluate(int serverCount, long now)
     {
         if (++_endedCount == 1)
@@ -88,7 +89,7 @@ internal sealed class WastedWorkDetector(PoolTime time)
         long? median = isOverload ? _timeouts[_timeouts.Count / 2] : null;
         _timeouts.Clear();
         _endedCount = _stuckCount = 0;
-        foreach (ref var count in _durations.AsSpan())
+        foreach (ref var count in _durationHistogram.AsSpan())
             count /= 2;
         return median;
     }

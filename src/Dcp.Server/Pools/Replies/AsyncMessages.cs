@@ -16,16 +16,16 @@ internal static class AsyncMessages
     /// Reads the notifications at the beginning of the input. False if one is incomplete and its rest has to be
     /// awaited.
     /// </summary>
-    internal static bool TryDrainNotifications(ServerConnection server, NotificationReader? reader)
+    internal static bool TryDrainNotifications(ServerConnection server, NotificationReader? onNotification)
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(MaxMessageLength);
         while (connection.Input is { IsEmpty: false } input && input[0] == (byte)BackendCode.NotificationResponse)
         {
-            if (!scanner.TryReadComplete(input, out var total))
+            if (!scanner.TryReadComplete(input, out var messageLength))
                 return input.Length > MaxMessageLength;
-            reader?.Invoke(input.Slice(MessageScanner.HeaderSize, scanner.BodyLength));
-            connection.Consume(total);
+            onNotification?.Invoke(input.Slice(MessageScanner.HeaderSize, scanner.BodyLength));
+            connection.Consume(messageLength);
         }
 
         return true;
@@ -54,7 +54,7 @@ internal static class AsyncMessages
         while (!connection.Input.IsEmpty)
         {
             var input = connection.Input;
-            if (!scanner.TryReadComplete(input, out var total))
+            if (!scanner.TryReadComplete(input, out var messageLength))
             {
                 // An incomplete message may still be completed by the next data. The server is not usable meanwhile.
                 return input.Length > MaxMessageLength ? CloseReason.IdleOverflow : null;
@@ -86,7 +86,7 @@ internal static class AsyncMessages
                     return CloseReason.IdleMessage;
             }
 
-            connection.Consume(total);
+            connection.Consume(messageLength);
         }
 
         return null;

@@ -11,46 +11,46 @@ internal struct PendingPositions()
 {
     private const long None = -1;
 
-    private long _query = None;
-    private long _functionCall = None;
-    private long _batchMessage = None;
-    private long _execute = None;
-    private long _copyEnd = None;
-    private long _unnamed = None;
+    private long _lastQuery = None;
+    private long _lastFunctionCall = None;
+    private long _lastBatchMessage = None;
+    private long _lastExecute = None;
+    private long _lastCopyEnd = None;
+    private long _lastUnnamed = None;
 
-    internal long Sync { get; private set; } = None;
+    internal long LastSync { get; private set; } = None;
 
     /// <summary>The last request that adds or removes a named statement.</summary>
-    internal long StatementChange { get; private set; } = None;
+    internal long LastStatementChange { get; private set; } = None;
 
     /// <summary>The last such request before a Sync. It succeeds or fails independently of later requests.</summary>
     internal long StatementChangeBeforeSync { get; private set; } = None;
 
-    internal long Deallocation { get; private set; } = None;
+    internal long LastDeallocation { get; private set; } = None;
 
-    internal long Rewritten { get; private set; } = None;
+    internal long LastRewritten { get; private set; } = None;
 
-    internal long Synthetic { get; private set; } = None;
+    internal long LastSynthetic { get; private set; } = None;
 
     /// <summary>The last Describe that dcp itself has sent.</summary>
-    internal long InternalDescribe { get; private set; } = None;
+    internal long LastInternalDescribe { get; private set; } = None;
 
     /// <summary>The last request about the unnamed statement.</summary>
-    internal readonly long Unnamed => Math.Max(_unnamed, _query);
+    internal readonly long LastUnnamedUse => Math.Max(_lastUnnamed, _lastQuery);
 
     /// <summary>The last request or Sync of a batch of the extended protocol.</summary>
-    internal readonly long LastBatchMessageOrSync => Math.Max(_batchMessage, Sync);
+    internal readonly long LastBatchMessageOrSync => Math.Max(_lastBatchMessage, LastSync);
 
     /// <summary>
     /// The last request of a batch, not counting Sync and the end of a COPY's data, which ends no batch.
     /// </summary>
-    internal readonly long LastBatchMessage => _batchMessage;
+    internal readonly long LastBatchMessage => _lastBatchMessage;
 
     /// <summary>The last request that ends a batch, or is one by itself.</summary>
-    internal readonly long LastBatchEnd => Math.Max(Sync, Math.Max(_query, _functionCall));
+    internal readonly long LastBatchEnd => Math.Max(LastSync, Math.Max(_lastQuery, _lastFunctionCall));
 
     /// <summary>The last request that executes something within a batch.</summary>
-    internal readonly long LastExecution => Math.Max(_execute, _copyEnd);
+    internal readonly long LastExecution => Math.Max(_lastExecute, _lastCopyEnd);
 
     /// <summary>
     /// Records a request. Where the kind of request is a constant, the compiler reduces this to a single store.
@@ -61,22 +61,22 @@ internal struct PendingPositions()
         switch (request)
         {
             case Request.Query:
-                _query = position;
+                _lastQuery = position;
                 break;
             case Request.FunctionCall:
-                _functionCall = position;
+                _lastFunctionCall = position;
                 break;
             case Request.Sync:
-                Sync = position;
-                StatementChangeBeforeSync = StatementChange;
+                LastSync = position;
+                StatementChangeBeforeSync = LastStatementChange;
                 break;
             case Request.CopyEnd:
-                _copyEnd = position;
+                _lastCopyEnd = position;
                 break;
             default:
-                _batchMessage = position;
+                _lastBatchMessage = position;
                 if (request == Request.Execute)
-                    _execute = position;
+                    _lastExecute = position;
                 break;
         }
     }
@@ -84,24 +84,24 @@ internal struct PendingPositions()
     /// <summary>Forgets Syncs before this position, because the server ignores them.</summary>
     internal void ClearSyncBefore(long position)
     {
-        if (Sync < position)
-            Sync = StatementChangeBeforeSync = None;
+        if (LastSync < position)
+            LastSync = StatementChangeBeforeSync = None;
     }
 
     /// <summary>Records the effects of a request.</summary>
     internal void Record(in PendingRequest request, long position)
     {
         if (request.ChangesStatement)
-            StatementChange = position;
+            LastStatementChange = position;
         if (request.UnnamedOwner is not null)
-            _unnamed = position;
+            _lastUnnamed = position;
         if (request.MayDeallocate)
-            Deallocation = position;
+            LastDeallocation = position;
         if (request.ResponseRewriter is not null)
-            Rewritten = position;
+            LastRewritten = position;
         if (request.IsSynthetic)
-            Synthetic = position;
+            LastSynthetic = position;
         if (request is { Request: Request.Describe, IsInternal: true })
-            InternalDescribe = position;
+            LastInternalDescribe = position;
     }
 }

@@ -18,8 +18,8 @@ internal record struct PendingRequest
     internal bool IsSynthetic { get; init; }
 
     /// <summary>
-    /// A Parse for a name that the client already uses. The server is asked for a duplicate too, so that the error is
-    /// its own.
+    /// A Parse for a name that the client already uses. dcp sends the server a duplicate too, so that the client gets
+    /// the server's own error.
     /// </summary>
     internal bool IsDuplicate { get; init; }
 
@@ -72,30 +72,30 @@ internal record struct PendingRequest
     /// Undoes the effects of a request that failed, or was skipped after an earlier failure. Call this for the last
     /// request first.
     /// </summary>
-    internal readonly void Undo(ServerStatements server)
+    internal readonly void Undo(ServerStatements serverStatements)
     {
         switch (Request)
         {
             case Request.Parse when UnnamedOwner is not null:
-                server.InvalidateUnnamed(UnnamedOwner, UnnamedVersion);
+                serverStatements.InvalidateUnnamed(UnnamedOwner, UnnamedVersion);
                 if (!IsInternal)
                     UnnamedOwner.ClearUnnamed(UnnamedVersion);
                 break;
             case Request.Parse when !IsDuplicate:
                 ClientStatement?.Owner.Remove(ClientStatement);
                 if (Statement is not null && !IsSynthetic)
-                    server.Remove(Statement);
+                    serverStatements.Remove(Statement);
                 break;
             case Request.Query:
-                server.OnUnnamedCloseFailed();
+                serverStatements.OnUnnamedCloseFailed();
                 break;
             case Request.Close:
                 if (UnnamedOwner is not null)
-                    server.OnUnnamedCloseFailed();
+                    serverStatements.OnUnnamedCloseFailed();
                 if (ClientStatement is { IsDeallocated: false })
                     ClientStatement.Owner.Add(ClientStatement);
                 if (Statement is not null)
-                    server.Restore(Statement, ServerStatement);
+                    serverStatements.Restore(Statement, ServerStatement);
                 break;
         }
     }
@@ -103,13 +103,13 @@ internal record struct PendingRequest
     /// <summary>
     /// Applies the effects of this request again, because an earlier one has deallocated all statements.
     /// </summary>
-    internal readonly void Redo(ServerStatements server)
+    internal readonly void Redo(ServerStatements serverStatements)
     {
         switch (Request)
         {
             case Request.Parse when !IsDuplicate:
                 if (Statement is not null && !IsSynthetic)
-                    server.Add(Statement);
+                    serverStatements.Add(Statement);
                 if (ClientStatement is null)
                     break;
                 ClientStatement.IsDeallocated = false;
@@ -117,7 +117,7 @@ internal record struct PendingRequest
                 break;
             case Request.Close:
                 if (Statement is not null)
-                    server.Remove(Statement);
+                    serverStatements.Remove(Statement);
                 ClientStatement?.Owner.Remove(ClientStatement);
                 break;
         }

@@ -15,11 +15,14 @@ internal sealed partial class ReplyQueue
     internal bool OnResponse(BackendCode code)
     {
         SkipRequestsWithoutReply();
-        WasInternal = false;
+        WasReplyInternal = false;
         switch (code)
         {
             case BackendCode.ParseComplete:
-                if (First == Request.Parse && Oldest is { IsDuplicate: true, ClientStatement: { } clientStatement })
+                if (
+                    FirstRequest == Request.Parse
+                    && Oldest is { IsDuplicate: true, ClientStatement: { } clientStatement }
+                )
                     OnDuplicateAccepted(clientStatement);
                 return TryDequeue(Request.Parse);
             case BackendCode.BindComplete:
@@ -31,25 +34,25 @@ internal sealed partial class ReplyQueue
             case BackendCode.NoData:
                 return TryDequeue(Request.Describe);
             case BackendCode.RowDescription:
-                return First == Request.Query || TryDequeue(Request.Describe);
+                return FirstRequest == Request.Query || TryDequeue(Request.Describe);
             case BackendCode.PortalSuspended:
                 return TryDequeue(Request.Execute);
             case BackendCode.CommandComplete or BackendCode.EmptyQueryResponse:
                 if (!NeedsResync && !_isInCopyIn)
                     _syncsInCopy = 0;
                 _awaitsOnlyReady = true;
-                return First == Request.Query || TryDequeue(Request.Execute);
+                return FirstRequest == Request.Query || TryDequeue(Request.Execute);
             case BackendCode.ParameterDescription:
-                WasInternal = Oldest.IsInternal;
-                return First == Request.Describe;
+                WasReplyInternal = Oldest.IsInternal;
+                return FirstRequest == Request.Describe;
             case BackendCode.DataRow or BackendCode.CopyOutResponse or BackendCode.CopyData or BackendCode.CopyDone:
-                WasInternal = Oldest.IsInternal;
-                return First is Request.Query or Request.Execute;
+                WasReplyInternal = Oldest.IsInternal;
+                return FirstRequest is Request.Query or Request.Execute;
             case BackendCode.FunctionCallResponse:
                 _awaitsOnlyReady = true;
-                return First == Request.FunctionCall;
+                return FirstRequest == Request.FunctionCall;
             case BackendCode.CopyInResponse or BackendCode.CopyBothResponse:
-                if (First is not (Request.Query or Request.Execute))
+                if (FirstRequest is not (Request.Query or Request.Execute))
                     return false;
                 BeginCopyIn();
                 return true;
@@ -58,7 +61,7 @@ internal sealed partial class ReplyQueue
                 return true;
             case BackendCode.NoticeResponse:
                 // The client has had the notices of its own Parse already.
-                WasInternal = Oldest is { Request: Request.Parse, IsInternal: true };
+                WasReplyInternal = Oldest is { Request: Request.Parse, IsInternal: true };
                 return true;
             case BackendCode.ParameterStatus or BackendCode.NotificationResponse:
                 return true;
@@ -71,11 +74,11 @@ internal sealed partial class ReplyQueue
     internal bool OnReadyForQuery(TransactionStatus status)
     {
         SkipRequestsWithoutReply();
-        WasInternal = false;
-        if (First is not (Request.Query or Request.Sync or Request.FunctionCall))
+        WasReplyInternal = false;
+        if (FirstRequest is not (Request.Query or Request.Sync or Request.FunctionCall))
         {
             // The server has answered a Sync that the COPY was thought to have ignored.
-            if (!NeedsResync || (_end > _first && !IsResynchronizing))
+            if (!NeedsResync || (_endPosition > _firstPosition && !IsResynchronizing))
                 return false;
             NeedsResync = --_syncsInCopy > 0;
             Status = status;
@@ -85,15 +88,15 @@ internal sealed partial class ReplyQueue
 
         // A ReadyForQuery before any other reply belongs to something else. The next client would get the wrong
         // response.
-        if (First != Request.Sync && !_awaitsOnlyReady)
+        if (FirstRequest != Request.Sync && !_awaitsOnlyReady)
             return false;
-        WasInternal = Oldest.IsInternal;
+        WasReplyInternal = Oldest.IsInternal;
         // A query ends a batch, as Sync does.
         Dequeue();
         SkipRequestsWithoutReply();
         _isInCopyIn = IsResynchronizing = false;
         Status = status;
-        HasUnsyncedBatch = _positions.LastBatchMessageOrSync >= _first;
+        HasUnsyncedBatch = _positions.LastBatchMessageOrSync >= _firstPosition;
         return true;
     }
 
@@ -114,8 +117,8 @@ internal sealed partial class ReplyQueue
         // The client may have sent more messages before the server answered the COPY. A Sync among them is ignored, up
         // to the end of the data. Anything else makes the COPY fail, with an error.
         _isInCopyIn = true;
-        var position = _first + 1;
-        for (; position < _end && _isInCopyIn; position++)
+        var position = _firstPosition + 1;
+        for (; position < _endPosition && _isInCopyIn; position++)
         {
             ref var request = ref ScanAt(position);
             if (request.Request == Request.CopyEnd)
@@ -124,20 +127,20 @@ internal sealed partial class ReplyQueue
                 continue;
             request.Request = Request.IgnoredSync;
             _syncsInCopy++;
-            _ignoredSyncs++;
+            _ignoredSyncCount++;
         }
 
         _positions.ClearSyncBefore(position);
-        while (ScanAt(_end - 1).Request == Request.IgnoredSync)
+        while (ScanAt(_endPosition - 1).Request == Request.IgnoredSync)
         {
-            ScanAt(--_end) = default;
-            _ignoredSyncs--;
+            ScanAt(--_endPosition) = default;
+            _ignoredSyncCount--;
         }
     }
 
     private void OnError()
     {
-        var first = First;
+        var first = FirstRequest;
         if (first is Request.Query or Request.FunctionCall or Request.None)
         {
             _isInCopyIn = false;
@@ -148,36 +151,36 @@ internal sealed partial class ReplyQueue
         if (_syncsInCopy > 0)
             NeedsResync = true;
         _isInCopyIn = false;
-        var sync = _first;
-        while (sync < _end && ScanAt(sync).Request is not Request.Sync)
-            sync++;
-        for (var position = sync - 1; position >= _first; position--)
+        var syncPosition = _firstPosition;
+        while (syncPosition < _endPosition && ScanAt(syncPosition).Request is not Request.Sync)
+            syncPosition++;
+        for (var position = syncPosition - 1; position >= _firstPosition; position--)
             ScanAt(position).Undo(Statements);
-        while (_first < sync)
+        while (_firstPosition < syncPosition)
             Dequeue();
-        _ignoredSyncs = 0;
-        _isSkippingUntilSync = _end == _first;
+        _ignoredSyncCount = 0;
+        _isSkippingUntilSync = _endPosition == _firstPosition;
     }
 
     /// <summary>
-    /// Removes requests without a reply of their own, which are the last ones in <see cref="Request"/>.
+    /// Removes requests without a reply of their own, which have the highest values of <see cref="Request"/>.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void SkipRequestsWithoutReply()
     {
-        while (First >= Request.CopyEnd)
+        while (FirstRequest >= Request.CopyEnd)
         {
-            if (First == Request.IgnoredSync)
-                _ignoredSyncs--;
+            if (FirstRequest == Request.IgnoredSync)
+                _ignoredSyncCount--;
             Dequeue();
         }
     }
 
     private bool TryDequeue(Request expected)
     {
-        if (First != expected)
+        if (FirstRequest != expected)
             return false;
-        WasInternal = Oldest.IsInternal;
+        WasReplyInternal = Oldest.IsInternal;
         Dequeue();
         return true;
     }
@@ -186,6 +189,6 @@ internal sealed partial class ReplyQueue
     {
         Oldest = default;
         _awaitsOnlyReady = false;
-        _first++;
+        _firstPosition++;
     }
 }

@@ -26,47 +26,47 @@ internal sealed partial class ReplyQueue
     /// fail or deallocate statements.
     /// </summary>
     internal bool CanParseSafely =>
-        Status != TransactionStatus.Failed && _positions.LastExecution < _first && !HasEarlierBatch;
+        Status != TransactionStatus.Failed && _positions.LastExecution < _firstPosition && !HasEarlierBatch;
 
     /// <summary>The transaction has failed, and nothing has run since that could end it.</summary>
     internal bool IsTransactionFailed =>
         Status == TransactionStatus.Failed && _positions.LastExecution <= _positions.LastBatchEnd && !HasEarlierBatch;
 
     /// <summary>The number of unanswered requests. Clients that wait for responses continue when it changes.</summary>
-    internal int Count => (int)(_end - _first) - _ignoredSyncs;
+    internal int Count => (int)(_endPosition - _firstPosition) - _ignoredSyncCount;
 
     /// <summary>dcp waits for the description of a statement's result.</summary>
-    internal bool HasInternalDescribe => _positions.InternalDescribe >= _first;
+    internal bool HasInternalDescribe => _positions.LastInternalDescribe >= _firstPosition;
 
     /// <summary>All statements may be deallocated before the next request runs.</summary>
-    internal bool HasPendingDeallocation => _positions.Deallocation >= _first;
+    internal bool HasPendingDeallocation => _positions.LastDeallocation >= _firstPosition;
 
     /// <summary>Some replies have to be translated for the client.</summary>
-    internal bool HasRewrittenReply => _positions.Rewritten >= _first;
+    internal bool HasRewrittenReply => _positions.LastRewritten >= _firstPosition;
 
     /// <summary>Some requests are answered by dcp.</summary>
-    internal bool HasSyntheticReply => _positions.Synthetic >= _first;
+    internal bool HasSyntheticReply => _positions.LastSynthetic >= _firstPosition;
 
     /// <summary>Translates the response to the oldest unanswered request; null if it needs no change.</summary>
     internal ResponseRewriter? FirstRewriter => Oldest.ResponseRewriter;
 
     /// <summary>Requests from before the current batch are unanswered.</summary>
-    internal bool HasEarlierBatch => _positions.LastBatchEnd >= _first;
+    internal bool HasEarlierBatch => _positions.LastBatchEnd >= _firstPosition;
 
     /// <summary>The current batch has no Sync or query at its end yet. A Sync from dcp would end it.</summary>
     internal bool IsBatchOpen =>
-        _end == _first ? HasUnsyncedBatch : _positions.LastBatchMessage > _positions.LastBatchEnd;
+        _endPosition == _firstPosition ? HasUnsyncedBatch : _positions.LastBatchMessage > _positions.LastBatchEnd;
 
     /// <summary>
-    /// A request without its response may change whether the client has this name, whether the server has this
+    /// An unanswered request may change whether the client has this name, whether the server has this
     /// statement, or (with <paramref name="anyStatement"/>) any other.
     /// </summary>
     internal bool HasPendingChange(ReadOnlySpan<byte> name, Statement? statement, bool anyStatement)
     {
         var position = _positions.StatementChangeBeforeSync;
-        if (anyStatement || position < _first)
-            return position >= _first;
-        var scanStart = Math.Max(_first, position - MaxScanLength + 1);
+        if (anyStatement || position < _firstPosition)
+            return position >= _firstPosition;
+        var scanStart = Math.Max(_firstPosition, position - MaxScanLength + 1);
         for (; position >= scanStart; position--)
         {
             ref readonly var request = ref ScanAt(position);
@@ -74,11 +74,12 @@ internal sealed partial class ReplyQueue
                 return true;
         }
 
-        return scanStart > _first;
+        return scanStart > _firstPosition;
     }
 
-    /// <summary>A request without its response may change the server's unnamed statement.</summary>
-    internal bool HasPendingUnnamedChange => _positions.Unnamed >= _first && _positions.Sync > _positions.Unnamed;
+    /// <summary>An unanswered request may change the server's unnamed statement.</summary>
+    internal bool HasPendingUnnamedChange =>
+        _positions.LastUnnamedUse >= _firstPosition && _positions.LastSync > _positions.LastUnnamedUse;
 
     /// <summary>
     /// Records part of the response to a Describe, which is the oldest request: both client and server now know this
@@ -115,16 +116,16 @@ internal sealed partial class ReplyQueue
     }
 
     /// <summary>
-    /// Handles a successful DEALLOCATE ALL or DISCARD ALL, by <paramref name="client"/> or dcp itself. Unanswered
-    /// requests came after it.
+    /// Handles a successful DEALLOCATE ALL or DISCARD ALL, by <paramref name="clientStatements"/> or dcp itself.
+    /// Unanswered requests came after it.
     /// </summary>
-    internal void OnDeallocatedAll(ClientStatements? client)
+    internal void OnDeallocatedAll(ClientStatements? clientStatements)
     {
         Statements.Clear();
-        client?.Clear();
-        if (_positions.StatementChange < _first)
+        clientStatements?.Clear();
+        if (_positions.LastStatementChange < _firstPosition)
             return;
-        for (var position = _first; position < _end; position++)
+        for (var position = _firstPosition; position < _endPosition; position++)
             ScanAt(position).Redo(Statements);
     }
 

@@ -43,14 +43,14 @@ internal sealed partial class ReplyQueue
     /// the ring modulo its length. <see cref="PendingPositions"/> has the last position of each kind of request: if it
     /// is not before this one, the request is unanswered.
     /// </summary>
-    private long _first;
-    private long _end;
+    private long _firstPosition;
+    private long _endPosition;
     private bool _isSkippingUntilSync;
     private bool _isInCopyIn;
     private int _syncsInCopy;
 
     /// <summary>The number of positions with an <see cref="Request.IgnoredSync"/>.</summary>
-    private int _ignoredSyncs;
+    private int _ignoredSyncCount;
 
     /// <summary>The oldest request is a query or a function call for which only ReadyForQuery is missing.</summary>
     private bool _awaitsOnlyReady;
@@ -71,7 +71,7 @@ internal sealed partial class ReplyQueue
     internal bool IsResynchronizing { get; private set; }
 
     /// <summary>Replies are missing, or a batch is open.</summary>
-    internal bool IsBusy => _end > _first || HasUnsyncedBatch || _isInCopyIn;
+    internal bool IsBusy => _endPosition > _firstPosition || HasUnsyncedBatch || _isInCopyIn;
 
     /// <summary>No reply is missing and no transaction is open, so the server may be released.</summary>
     internal bool IsInSync => !IsBusy && !NeedsResync && Status == TransactionStatus.Idle;
@@ -83,18 +83,18 @@ internal sealed partial class ReplyQueue
     /// A query follows messages of a batch without a Sync. If one of them fails, the server skips it.
     /// </summary>
     internal bool MaySkipQuery =>
-        _positions.LastBatchMessage >= _first
-        && _positions.Sync < _positions.LastBatchMessage
+        _positions.LastBatchMessage >= _firstPosition
+        && _positions.LastSync < _positions.LastBatchMessage
         && _positions.LastBatchEnd > _positions.LastBatchMessage;
 
     /// <summary>The server's prepared statements.</summary>
     internal ServerStatements Statements { get; } = new();
 
     /// <summary>The last reply was for one of dcp's own requests.</summary>
-    internal bool WasInternal { get; private set; }
+    internal bool WasReplyInternal { get; private set; }
 
     /// <summary>The oldest unanswered request.</summary>
-    internal Request First
+    internal Request FirstRequest
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get => Oldest.Request;
@@ -112,14 +112,14 @@ internal sealed partial class ReplyQueue
     private ref PendingRequest Oldest
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => ref SlotAt(_first);
+        get => ref SlotAt(_firstPosition);
     }
 
     /// <summary>The number that the next request will get.</summary>
-    internal long NextPosition => _end;
+    internal long NextPosition => _endPosition;
 
     /// <summary>The server is done with the request of this number.</summary>
-    internal bool IsCompleted(long position) => position < _first;
+    internal bool IsCompleted(long position) => position < _firstPosition;
 
     /// <summary>Records that a request has been sent.</summary>
     internal void OnSent(Request request)
@@ -138,7 +138,7 @@ internal sealed partial class ReplyQueue
             )
         )
             return;
-        _positions.Record(request, _end);
+        _positions.Record(request, _endPosition);
         Enqueue() = request;
     }
 
@@ -156,25 +156,25 @@ internal sealed partial class ReplyQueue
                 }
 
                 _isSkippingUntilSync = false;
-                _positions.Record(Request.Sync, _end);
+                _positions.Record(Request.Sync, _endPosition);
                 return true;
             case Request.Query:
                 if (_isSkippingUntilSync)
                     return false;
                 Statements.ClearUnnamed();
-                _positions.Record(Request.Query, _end);
+                _positions.Record(Request.Query, _endPosition);
                 return true;
             case Request.FunctionCall:
                 if (_isSkippingUntilSync)
                     return false;
-                _positions.Record(Request.FunctionCall, _end);
+                _positions.Record(Request.FunctionCall, _endPosition);
                 return true;
             case Request.CopyEnd:
                 var wasInCopyIn = _isInCopyIn;
                 _isInCopyIn = false;
-                if (wasInCopyIn || _end == _first)
+                if (wasInCopyIn || _endPosition == _firstPosition)
                     return false;
-                _positions.Record(Request.CopyEnd, _end);
+                _positions.Record(Request.CopyEnd, _endPosition);
                 return true;
             default:
                 HasUnsyncedBatch = true;
@@ -183,7 +183,7 @@ internal sealed partial class ReplyQueue
                 // After an error the server ignores everything up to the next Sync.
                 if (_isSkippingUntilSync)
                     return false;
-                _positions.Record(request, _end);
+                _positions.Record(request, _endPosition);
                 return true;
         }
     }
@@ -191,11 +191,14 @@ internal sealed partial class ReplyQueue
     /// <summary>Handles the complete response to a query, which is the only request and has succeeded.</summary>
     internal void CompleteQuery(TransactionStatus status)
     {
-        Debug.Assert(First == Request.Query && _end == _first + 1, "only one query may be unanswered");
-        // A plain query has no other content.
+        Debug.Assert(
+            FirstRequest == Request.Query && _endPosition == _firstPosition + 1,
+            "only one query may be unanswered"
+        );
+        // A simple query sets no other field, so only the kind is cleared.
         Oldest.Request = Request.None;
-        _first++;
-        WasInternal = _awaitsOnlyReady = false;
+        _firstPosition++;
+        WasReplyInternal = _awaitsOnlyReady = false;
         _syncsInCopy = 0;
         Status = status;
     }
@@ -203,17 +206,17 @@ internal sealed partial class ReplyQueue
     /// <summary>Handles the complete response to a batch, which has succeeded and has changed no statement.</summary>
     internal void CompleteBatch(TransactionStatus status)
     {
-        while (_first < _end)
-            SlotAt(_first++) = default;
+        while (_firstPosition < _endPosition)
+            SlotAt(_firstPosition++) = default;
 
-        WasInternal = _awaitsOnlyReady = HasUnsyncedBatch = false;
+        WasReplyInternal = _awaitsOnlyReady = HasUnsyncedBatch = false;
         _syncsInCopy = 0;
         Status = status;
     }
 
     /// <summary>
-    /// Records a Close and a Sync of dcp's own. Any ReadyForQuery before the reply to the Close is one of those in
-    /// doubt, and none can follow it.
+    /// Records an internal Close and Sync. The reply to the Close is a marker: every uncertain ReadyForQuery from the
+    /// failed COPY arrives before it.
     /// </summary>
     internal void Resynchronize()
     {
@@ -226,8 +229,8 @@ internal sealed partial class ReplyQueue
     internal void Reset()
     {
         Array.Clear(_ring);
-        _first = _end;
-        _syncsInCopy = _ignoredSyncs = 0;
+        _firstPosition = _endPosition;
+        _syncsInCopy = _ignoredSyncCount = 0;
         _isSkippingUntilSync =
             _isInCopyIn =
             _awaitsOnlyReady =
@@ -250,14 +253,14 @@ internal sealed partial class ReplyQueue
     /// <summary>An empty position at the end of the queue.</summary>
     private ref PendingRequest Enqueue()
     {
-        if (_end - _first == _ring.Length)
+        if (_endPosition - _firstPosition == _ring.Length)
         {
             var larger = new PendingRequest[_ring.Length * 2];
-            for (var position = _first; position < _end; position++)
+            for (var position = _firstPosition; position < _endPosition; position++)
                 larger[(int)position & (larger.Length - 1)] = SlotAt(position);
             _ring = larger;
         }
 
-        return ref SlotAt(_end++);
+        return ref SlotAt(_endPosition++);
     }
 }

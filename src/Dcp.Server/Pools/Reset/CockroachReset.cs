@@ -19,10 +19,10 @@ internal static class CockroachReset
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
     {
         var usesFollowerReads = FollowerReads.AppliesToAllServers(server.Pool.Database.Config);
-        var disableFollowerReads = usesFollowerReads
-            ? $"SET {FollowerReads.Setting} = off"
-            : $"RESET {FollowerReads.Setting}";
-        var error = await ServerQuery.RunAsync(server, disableFollowerReads);
+        var disableFollowerReadsSql = usesFollowerReads
+            ? $"SET {FollowerReads.SettingName} = off"
+            : $"RESET {FollowerReads.SettingName}";
+        var error = await ServerQuery.RunAsync(server, disableFollowerReadsSql);
         // A version that does not know the setting has nothing to reset.
         if (error?.SqlState == SqlState.UndefinedObject)
             error = null;
@@ -37,8 +37,7 @@ internal static class CockroachReset
 
     /// <summary>
     /// Finds out whether the session may have temporary tables, which only closing the connection removes reliably.
-    /// From the first one on, the session has a schema for them, whatever the current value of the setting that allows
-    /// them.
+    /// A session has a temporary schema once it has created such a table, even if the feature was disabled since.
     /// </summary>
     private static async Task<ErrorFields?> CheckTemporaryTablesAsync(ServerConnection server)
     {

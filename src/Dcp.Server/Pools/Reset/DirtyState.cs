@@ -16,7 +16,7 @@ internal enum DirtyState : byte
     Sequences = 1 << 1,
 
     /// <summary>
-    /// Anything, because the next client must not rely on dcp having read the last one's SQL correctly.
+    /// All session state, so that isolation does not depend on dcp's analysis of the last client's SQL.
     /// </summary>
     All = Settings | Sequences | 1 << 2,
 }

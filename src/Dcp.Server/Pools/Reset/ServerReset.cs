@@ -27,7 +27,8 @@ internal static class ServerReset
 
     /// <summary>
     /// The statements for the part of <see cref="DirtyState.All"/> that is neither settings nor sequences. Statements
-    /// that were prepared by SQL could only be removed after a response, so the last one fails if there are any.
+    /// that were prepared by SQL could only be removed after a response, so the last statement deliberately fails if
+    /// any exist.
     /// </summary>
     internal static readonly string[] CrossUserStatements =
     [
@@ -128,7 +129,7 @@ internal static class ServerReset
         return (await SettingsRestore.RunAsync(server, desired)).Error;
     }
 
-    /// <summary>Returns a server that is in a transaction, and owes no reply.</summary>
+    /// <summary>Rolls back an idle transaction, resets the server and returns it to its pool.</summary>
     internal static async Task RollBackAsync(ServerConnection server)
     {
         if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
@@ -142,7 +143,7 @@ internal static class ServerReset
     /// </summary>
     internal static string NewSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
 
-    /// <summary>Gives a server without settings those of its login.</summary>
+    /// <summary>Applies the settings of connect_query again after a reset.</summary>
     private static async Task<ErrorFields?> RestoreLoginSettingsAsync(ServerConnection server)
     {
         var error = server.IsUsable ? await SettingsRestore.SetAsync(server, server.ConnectQueryParameters) : null;
@@ -174,19 +175,19 @@ internal static class ServerReset
         }
 
         // dcp's record of the server is only still right if the query cannot have changed anything in it.
-        var harmless = StateEffects.ReleasesState | StateEffects.Transient;
+        var harmlessEffects = StateEffects.ReleasesState | StateEffects.Transient;
         if (server is { Overrides.Count: 0, SqlPrepared.Count: 0, Channels.IsEmpty: true })
-            harmless |= StateEffects.Resets | StateEffects.Deallocates | StateEffects.Unlistens;
+            harmlessEffects |= StateEffects.Resets | StateEffects.Deallocates | StateEffects.Unlistens;
 
         return !server.IsUsable ? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync")
-            : needsReset || (analysis.AllEffects & ~harmless) != 0 ? await RunAsync(server)
+            : needsReset || (analysis.AllEffects & ~harmlessEffects) != 0 ? await RunAsync(server)
             : null;
     }
 
     private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepSequences)
     {
-        var sequences = keepSequences ? "" : "DISCARD SEQUENCES;";
-        var sql = $"{ResetSessionSql}{sequences}SELECT pg_catalog.setseed({NewSeed()});{ListPreparedSql}";
+        var discardSequencesSql = keepSequences ? "" : "DISCARD SEQUENCES;";
+        var sql = $"{ResetSessionSql}{discardSequencesSql}SELECT pg_catalog.setseed({NewSeed()});{ListPreparedSql}";
         var result = await ServerQuery.QueryAsync(server, sql);
         if (!keepSequences)
             server.Residue.OnSequencesDiscarded();

@@ -38,7 +38,7 @@ internal static class SessionAudit
         var pool = server.Pool;
         pool.NextAuditAt = GetNextAuditAt(server.Reactor, pool.Settings, pool.Set.Count);
         var (findings, values) = await FindUntrackedStateAsync(server);
-        var name = $"{pool.Database.Name}/{pool.User.Name}";
+        var poolName = $"{pool.Database.Name}/{pool.User.Name}";
         if (findings.Count > 0 && server.IsUsable)
         {
             if (await ServerReset.RunAsync(server, keepSequences: true) is { } error)
@@ -60,14 +60,14 @@ internal static class SessionAudit
 
         if (findings.Count == 0)
         {
-            pool.Set.Log.Problems.Resolve(ProblemKind.Audit, name);
+            pool.Set.Log.Problems.Resolve(ProblemKind.Audit, poolName);
         }
         else
         {
             var text =
-                $"{name}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", findings)}. "
+                $"{poolName}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", findings)}. "
                 + "Check harmless_functions and any functions recently changed outside dcp.";
-            pool.Set.Log.Problems.Add(ProblemKind.Audit, name, text);
+            pool.Set.Log.Problems.Add(ProblemKind.Audit, poolName, text);
             pool.Set.Log.Warn(text);
         }
 
@@ -115,7 +115,7 @@ internal static class SessionAudit
         if (result.FoundState != StateEffects.None)
             findings.Add(StateMessages.Describe(result.FoundState));
 
-        if (result.Prepared.Exists(prepared => server.SqlPrepared[prepared.Key] is null))
+        if (result.PreparedStatements.Exists(prepared => server.SqlPrepared[prepared.Key] is null))
             findings.Add("prepared statement");
 
         if (

@@ -18,9 +18,9 @@ internal readonly record struct RestoreStep(
 );
 
 /// <summary>
-/// Writes the statements that change a server's settings, for a <c>Prelude</c> or in a round trip of their own. Values
-/// are always bound as parameters. They may be secrets, and each would otherwise be another text in the database's
-/// statement statistics.
+/// Writes the statements that change a server's settings, prepended to a client's request or in a round trip of their
+/// own. Values are always bound as parameters. They may be secrets, and each would otherwise be another text in the
+/// database's statement statistics.
 /// </summary>
 internal static class SettingsRestore
 {
@@ -31,7 +31,7 @@ internal static class SettingsRestore
 
     private const string SetLocalSql = "SELECT pg_catalog.set_config($1,$2,true) IS NULL";
 
-    private static readonly RestoreStep s_useLoginRole = new(
+    private static readonly RestoreStep s_useLoginRoleStep = new(
         null,
         SettingNames.Role,
         SettingNames.NoRole,
@@ -39,7 +39,7 @@ internal static class SettingsRestore
     );
 
     /// <summary>The statement that sets a value, for servers that keep it prepared.</summary>
-    internal static Statement SetConfig { get; } =
+    internal static Statement SetConfigStatement { get; } =
         new("set", null, 0, [.. Encoding.ASCII.GetBytes(SetConfigSql), 0, 0, 0]);
 
     /// <summary>Lists the statements that turn <paramref name="current"/> into <paramref name="desired"/>.</summary>
@@ -62,7 +62,7 @@ internal static class SettingsRestore
                 resetAll |= effects.NeedsPrivilege(name);
         }
 
-        var first = steps.Count;
+        var firstIndex = steps.Count;
         if (resetAll)
             steps.Add(new(ResetAll));
 
@@ -78,7 +78,7 @@ internal static class SettingsRestore
                 steps.Add(new($"RESET {Quote.Identifier(name)}", name));
         }
 
-        var firstSet = steps.Count;
+        var firstSetIndex = steps.Count;
         foreach (var (name, value) in desired.Items)
         {
             var isRole = ParameterValues.IsRole(name);
@@ -88,36 +88,36 @@ internal static class SettingsRestore
             changesRole |= (current.HasRole || isRole) && effects.IsCheckedPerSession(name);
 
             // PostgreSQL checks startup parameters before it applies the login's default role.
-            if (effects.NeedsPrivilege(name) && !steps.Contains(s_useLoginRole))
-                steps.Add(s_useLoginRole);
+            if (effects.NeedsPrivilege(name) && !steps.Contains(s_useLoginRoleStep))
+                steps.Add(s_useLoginRoleStep);
 
             // The database reads each value in the encoding of the moment, and dcp writes UTF8.
             var isUtf8 =
                 SettingNames.AreEqual(name, SettingNames.Encoding) && (desired.Rules & LexerRules.NonUtf8) == 0;
             if (!isRole)
-                steps.Insert(isUtf8 ? firstSet : steps.Count, new(null, name, value));
+                steps.Insert(isUtf8 ? firstSetIndex : steps.Count, new(null, name, value));
         }
 
         if (changesRole)
-            AddRoleSteps(current, desired, steps, first);
+            AddRoleSteps(current, desired, steps, firstIndex);
     }
 
     /// <summary>Writes a step without a Sync.</summary>
-    /// <param name="canCacheStatement">The server may keep <see cref="SetConfig"/> prepared.</param>
+    /// <param name="canCacheStatement">The server may keep <see cref="SetConfigStatement"/> prepared.</param>
     internal static void Write(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
     {
         var output = server.Connection!;
-        var name = step is { Sql: null, IsLocal: false } && canCacheStatement ? SetConfig.ServerName : [];
+        var name = step is { Sql: null, IsLocal: false } && canCacheStatement ? SetConfigStatement.ServerName : [];
         if (name.Length == 0)
         {
             FrontendMessages.WriteParse(output, "", step.Sql ?? (step.IsLocal ? SetLocalSql : SetConfigSql));
         }
-        else if (!server.Statements.TryTouch(SetConfig))
+        else if (!server.Statements.TryTouch(SetConfigStatement))
         {
             // The server may still have a copy that is in doubt.
-            server.Statements.Add(SetConfig);
+            server.Statements.Add(SetConfigStatement);
             FrontendMessages.WriteClose(output, ObjectKind.Statement, name);
-            FrontendMessages.WriteParse(output, name, SetConfig.Body);
+            FrontendMessages.WriteParse(output, name, SetConfigStatement.Body);
         }
 
         if (step.Sql is null)
@@ -129,8 +129,8 @@ internal static class SettingsRestore
     }
 
     /// <summary>
-    /// Changes the settings of a server that owes nothing, and updates its record. Returns the error, and the step that
-    /// has failed if that is known.
+    /// Changes the settings of a server without pending replies, and updates its record. Returns the error, and the
+    /// step that has failed if that is known.
     /// </summary>
     /// <inheritdoc cref="Plan"/>
     internal static async Task<(ErrorFields? Error, RestoreStep? Failed)> RunAsync(
@@ -158,7 +158,9 @@ internal static class SettingsRestore
         return (await RunAsync(server, steps)).Error;
     }
 
-    /// <summary>The same with the privileges of the login, whichever role the session has at the moment.</summary>
+    /// <summary>
+    /// Sets these values with the privileges of the login, whichever role the session has at the moment.
+    /// </summary>
     /// <param name="isLocal">Selects the values that only hold until the end of the transaction.</param>
     internal static async Task<ErrorFields?> SetAsLoginAsync(
         ServerConnection server,
@@ -168,7 +170,7 @@ internal static class SettingsRestore
     {
         List<RestoreStep> steps = [];
         Plan(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
-        if (steps.Contains(s_useLoginRole) && !values.HasRole)
+        if (steps.Contains(s_useLoginRoleStep) && !values.HasRole)
         {
             var role = await ServerQuery.QueryAsync(server, "SELECT pg_catalog.current_setting('role')");
             if (role.FirstValue is null)
@@ -221,14 +223,14 @@ internal static class SettingsRestore
         ParameterValues current,
         ParameterValues desired,
         List<RestoreStep> steps,
-        int first
+        int firstIndex
     )
     {
         if (current.HasRole)
-            steps.Insert(first, new("RESET ROLE", SettingNames.Role));
+            steps.Insert(firstIndex, new("RESET ROLE", SettingNames.Role));
 
         if (current[SettingNames.SessionUser] is not null)
-            steps.Insert(first, new("RESET SESSION AUTHORIZATION", SettingNames.SessionUser));
+            steps.Insert(firstIndex, new("RESET SESSION AUTHORIZATION", SettingNames.SessionUser));
 
         foreach (var name in SettingNames.RoleSettings)
         {
@@ -243,16 +245,16 @@ internal static class SettingsRestore
 
         // No parameter formats, two parameters, and no result formats.
         BinaryPrimitives.WriteInt32BigEndian(buffer, 2);
-        var at = sizeof(int);
+        var offset = sizeof(int);
         foreach (var text in (ReadOnlySpan<string>)[name, value])
         {
-            var length = Encoding.UTF8.GetBytes(text, buffer.AsSpan(at + sizeof(int)));
-            BinaryPrimitives.WriteInt32BigEndian(buffer.AsSpan(at), length);
-            at += sizeof(int) + length;
+            var length = Encoding.UTF8.GetBytes(text, buffer.AsSpan(offset + sizeof(int)));
+            BinaryPrimitives.WriteInt32BigEndian(buffer.AsSpan(offset), length);
+            offset += sizeof(int) + length;
         }
 
-        BinaryPrimitives.WriteInt16BigEndian(buffer.AsSpan(at), 0);
-        FrontendMessages.WriteBind(output, ""u8, statement, buffer.AsSpan(0, at + sizeof(short)));
+        BinaryPrimitives.WriteInt16BigEndian(buffer.AsSpan(offset), 0);
+        FrontendMessages.WriteBind(output, ""u8, statement, buffer.AsSpan(0, offset + sizeof(short)));
         ArrayPool<byte>.Shared.Return(buffer);
     }
 }

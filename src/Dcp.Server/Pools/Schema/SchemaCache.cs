@@ -6,12 +6,12 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// The present <see cref="SchemaEffects"/> of one database. dcp reads its catalog on a server that a client releases:
 /// soon after a client has changed a function or called an unknown one, and every ten seconds for changes outside dcp.
-/// Until then, a change puts only the names in doubt that it touches. Any thread, unless a member says otherwise.
+/// Until then, only the names that a change touches have unknown effects. Any thread, unless a member says otherwise.
 /// </summary>
 internal sealed class SchemaCache
 {
     /// <summary>
-    /// Time between two refreshes. With the wait below and the refresh itself, that makes ten seconds.
+    /// Time between two refreshes. With the maximum deferral and the refresh itself, this adds up to ten seconds.
     /// </summary>
     private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(8.5);
 
@@ -21,7 +21,7 @@ internal sealed class SchemaCache
     /// <summary>The least pause after a refresh, as a multiple of the time that it took.</summary>
     private const int MinPauseFactor = 100;
 
-    /// <summary>Limit of the names that are remembered as being no functions.</summary>
+    /// <summary>Maximum number of names that are remembered as not being functions.</summary>
     private const int MaxNonFunctions = 10_000;
 
     private readonly Lock _gate = new();
@@ -31,9 +31,9 @@ internal sealed class SchemaCache
     private readonly List<SchemaChanges> _pendingChanges = [];
 
     /// <summary>
-    /// The names that harmless changes have touched. They may use what a later change gives an effect.
+    /// The names that harmless changes have touched. They may depend on an object that a later change gives an effect.
     /// </summary>
-    private readonly HashSet<ulong> _harmlessChanges = [];
+    private readonly HashSet<ulong> _harmlessChangeTargets = [];
 
     /// <summary>Unknown names that clients have called since the last refresh began.</summary>
     private HashSet<ulong> _unknownCalls = [];
@@ -54,10 +54,12 @@ internal sealed class SchemaCache
     /// <summary>The custom settings that the database's clients and functions have named.</summary>
     internal CustomSettingNames CustomSettings { get; } = new();
 
-    /// <summary><see cref="CustomSettings"/> has the settings of the functions that existed at some time.</summary>
+    /// <summary>
+    /// <see cref="CustomSettings"/> includes the settings named in functions, from at least one scan.
+    /// </summary>
     internal bool HasFunctionSettings => _hasFunctionSettings;
 
-    /// <summary>No server has been asked.</summary>
+    /// <summary>No refresh has started yet.</summary>
     internal bool NeedsFirstLoad => Volatile.Read(ref _refreshCount) == 0;
 
     /// <summary>Records a change that a client is about to make.</summary>
@@ -70,9 +72,9 @@ internal sealed class SchemaCache
                 _pendingChanges.Add(changes = new SchemaChanges());
 
             changes.All.Add(change);
-            var before = _effects;
-            _effects = ApplyChange(before, change);
-            changes.NeedsRefresh |= !ReferenceEquals(before, _effects);
+            var previousEffects = _effects;
+            _effects = ApplyChange(previousEffects, change);
+            changes.NeedsRefresh |= !ReferenceEquals(previousEffects, _effects);
             return changes;
         }
     }
@@ -91,16 +93,16 @@ internal sealed class SchemaCache
 
     /// <summary>Records names that a client has called, and that the last refresh did not have.</summary>
     /// <returns>True if one of them is new.</returns>
-    internal bool RecordUnknownCalls(ulong[] keys)
+    internal bool RecordUnknownCalls(ulong[] nameHashes)
     {
         bool isNew;
         lock (_gate)
         {
-            var before = _unknownCalls.Count;
-            if (before < MaxNonFunctions)
-                _unknownCalls.UnionWith(keys);
+            var previousCount = _unknownCalls.Count;
+            if (previousCount < MaxNonFunctions)
+                _unknownCalls.UnionWith(nameHashes);
 
-            isNew = _unknownCalls.Count > before;
+            isNew = _unknownCalls.Count > previousCount;
         }
 
         ScheduleRefresh();
@@ -164,7 +166,7 @@ internal sealed class SchemaCache
         {
             (isDone, var isExternalChange) = await LoadAsync(server, isClientWaiting);
 
-            // In a quiet database the change may be hours old, and the last client may have met it on this server.
+            // In a quiet database, the change may be hours old and may have affected the last client of this server.
             return server.IsUsable
                 && (!isExternalChange || await ServerReset.RunAsync(server, keepSequences: true) is null);
         }
@@ -175,7 +177,7 @@ internal sealed class SchemaCache
             var retryAt = now + reactor.ToTicks(_loader.Backoff);
             var routineAt = Math.Max(Math.Max(startedAt + reactor.ToTicks(s_refreshInterval), now + pause), retryAt);
 
-            // A server that was lost may have taken any time.
+            // The duration of a refresh on a lost server is meaningless.
             var earliestAt =
                 !server.IsUsable ? routineAt
                 : isDone ? Math.Max(now + ((now - startedAt) * MinPauseFactor), retryAt)
@@ -187,7 +189,7 @@ internal sealed class SchemaCache
         }
     }
 
-    /// <summary>The operator's statements about the functions of an entry.</summary>
+    /// <summary>The operator's declarations about functions in a database entry.</summary>
     internal static FunctionDeclarations GetDeclarations(DatabaseConfig entry) =>
         new(
             entry.HarmlessFunctions.Text,
@@ -197,8 +199,8 @@ internal sealed class SchemaCache
         );
 
     /// <returns>
-    /// Not done if the refresh was put off, or should be tried again. A surprise is a change that no client has made.
-    /// </returns>
+    /// Not done if the refresh was put off, or should be tried again. An external change is one that no client has
+    /// made. </returns>
     private async Task<(bool IsDone, bool IsExternalChange)> LoadAsync(ServerConnection server, bool isClientWaiting)
     {
         var database = server.Pool.Database.Parent ?? server.Pool.Database;
@@ -246,7 +248,7 @@ internal sealed class SchemaCache
                 .. _nonFunctions.Count < MaxNonFunctions ? _nonFunctions : [],
                 .. isOnPrimary ? unknownCalls : [],
             ];
-            _harmlessChanges.Clear();
+            _harmlessChangeTargets.Clear();
             var effects = snapshot.CreateEffects(_nonFunctions, CustomSettings);
             foreach (var change in _pendingChanges.SelectMany(changes => changes.All))
                 effects = ApplyChange(effects, change);
@@ -258,14 +260,14 @@ internal sealed class SchemaCache
 
     private SchemaEffects ApplyChange(SchemaEffects effects, SchemaChange change)
     {
-        var inherited = change.Effects & (StateEffects.Unknown | StateEffects.ChangesScope);
-        if (inherited != StateEffects.None && _harmlessChanges.Count > 0)
-            effects = effects.With(new SchemaChange([.. _harmlessChanges], inherited, IsFunction: false));
+        var inheritedEffects = change.Effects & (StateEffects.Unknown | StateEffects.ChangesScope);
+        if (inheritedEffects != StateEffects.None && _harmlessChangeTargets.Count > 0)
+            effects = effects.With(new SchemaChange([.. _harmlessChangeTargets], inheritedEffects, IsFunction: false));
 
-        if ((inherited & StateEffects.Unknown) != 0)
-            _harmlessChanges.Clear();
+        if ((inheritedEffects & StateEffects.Unknown) != 0)
+            _harmlessChangeTargets.Clear();
         else
-            _harmlessChanges.UnionWith(change.Targets);
+            _harmlessChangeTargets.UnionWith(change.Targets);
 
         return effects.With(change);
     }
@@ -276,7 +278,7 @@ internal sealed class SchemaChanges
 {
     internal List<SchemaChange> All { get; } = [];
 
-    /// <summary>One of them has put a name in doubt, or defined a function.</summary>
+    /// <summary>One of the changes has defined a function, or made the effects of a name unknown.</summary>
     internal bool NeedsRefresh { get; set; }
 
     /// <summary>The number of refreshes that had begun when the lease ended.</summary>

@@ -8,9 +8,9 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Keeps a copy of a database's catalog up to date: asks what is new, fetches those rows, and connects them. One
-/// refresh at a time, on the reactor of its server. Large catalogs are connected on another thread. A database that
-/// cannot tell what is new, such as CockroachDB or YugabyteDB, is asked for all rows each time.
+/// Keeps a copy of a database's catalog up to date: finds changed rows, fetches them, and builds the graph. One
+/// refresh at a time, on the reactor of its server. Large graphs are built on another thread. A database that cannot
+/// list its changes, such as CockroachDB or YugabyteDB, is asked for all rows each time.
 /// </summary>
 internal sealed class SchemaLoader
 {
@@ -19,11 +19,13 @@ internal sealed class SchemaLoader
     /// </summary>
     private const int MaxInlineRows = 3000;
 
-    /// <summary>Transactions can only be compared if fewer than half of all numbers lie between them.</summary>
+    /// <summary>
+    /// Transaction ids wrap around, so they can only be compared if they are less than half the range apart.
+    /// </summary>
     private const long MaxXidDistance = 1_000_000_000;
 
     /// <summary>With these settings, CockroachDB shows the catalog of another database or of the past.</summary>
-    private static readonly string[] s_redirectingSettings = ["database", FollowerReads.Setting];
+    private static readonly string[] s_redirectingSettings = ["database", FollowerReads.SettingName];
 
     private SchemaRows _rows = new();
 
@@ -32,13 +34,13 @@ internal sealed class SchemaLoader
 
     /// <summary>The primary that the rows are from. Another one may count its transactions differently.</summary>
     private string? _primaryId;
-    private SchemaSnapshot? _last;
+    private SchemaSnapshot? _lastSnapshot;
 
     /// <summary>Null unless the rows are known to be those of one state of the catalog.</summary>
     private SchemaVersion? _version;
 
     /// <summary>The number of refreshes in a row that have failed.</summary>
-    private int _failures;
+    private int _failureCount;
 
     /// <summary>The hash of the last response with all rows; null while only changes are read.</summary>
     private UInt128? _fullLoadHash;
@@ -47,15 +49,16 @@ internal sealed class SchemaLoader
     internal int PauseFactor => _fullLoadHash is null ? 1 : 20;
 
     /// <summary>The least pause after failed refreshes: none after the first, then 1 s, doubling up to 64 s.</summary>
-    internal TimeSpan Backoff => _failures < 2 ? TimeSpan.Zero : TimeSpan.FromSeconds(1 << Math.Min(_failures - 2, 6));
+    internal TimeSpan Backoff =>
+        _failureCount < 2 ? TimeSpan.Zero : TimeSpan.FromSeconds(1 << Math.Min(_failureCount - 2, 6));
 
     /// <summary>The last result, if the database confirms it. That is much cheaper than a refresh.</summary>
     internal async Task<SchemaSnapshot?> TryRevalidateAsync(
         ServerConnection server,
         FunctionDeclarations declarations
     ) =>
-        _version is not null && _last?.Declarations == declarations && await _version.IsCurrentAsync(server)
-            ? Store(_last)
+        _version is not null && _lastSnapshot?.Declarations == declarations && await _version.IsCurrentAsync(server)
+            ? Store(_lastSnapshot)
             : null;
 
     /// <summary>Reads what has changed. Null after a failure that is retried, or if the refresh is put off.</summary>
@@ -86,7 +89,7 @@ internal sealed class SchemaLoader
 
         var xmin = CatalogQueries.ParseNumber(oldestXid);
         if (xmin < _sinceXid && server.Pool.Database.Parent is not null)
-            return _last is null ? null : Store(_last);
+            return _lastSnapshot is null ? null : Store(_lastSnapshot);
 
         var needsFullReload =
             xmin < _sinceXid
@@ -114,8 +117,13 @@ internal sealed class SchemaLoader
             _version = new SchemaVersion(server, snapshot, checksum);
         }
 
-        if (!hasChanged && !needsFullReload && _last is { Graph: not null } && _last.Declarations == declarations)
-            return Store(_last);
+        if (
+            !hasChanged
+            && !needsFullReload
+            && _lastSnapshot is { Graph: not null }
+            && _lastSnapshot.Declarations == declarations
+        )
+            return Store(_lastSnapshot);
 
         var graph = await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns, declarations));
         return Store(new SchemaSnapshot(graph, builtIns, declarations));
@@ -179,10 +187,10 @@ internal sealed class SchemaLoader
             )
         );
 
-    private static Task<T> ComputeAsync<T>(int rows, Func<T> work) =>
-        rows <= MaxInlineRows ? Task.FromResult(work()) : Task.Run(work);
+    private static Task<T> ComputeAsync<T>(int rowCount, Func<T> work) =>
+        rowCount <= MaxInlineRows ? Task.FromResult(work()) : Task.Run(work);
 
-    private static Task<bool> ComputeAsync(int rows, Action work) => ComputeAsync(rows, () =>
+    private static Task<bool> ComputeAsync(int rowCount, Action work) => ComputeAsync(rowCount, () =>
         {
             work();
             return true;
@@ -196,7 +204,7 @@ internal sealed class SchemaLoader
             ? (part, (int)CatalogQueries.ParseNumber(all), (int)CatalogQueries.ParseNumber(changed))
             : (part, 0, 0);
 
-    /// <summary>Fetches all rows, and connects them if they differ from the last ones.</summary>
+    /// <summary>Fetches all rows, and rebuilds the graph if they have changed.</summary>
     private async Task<SchemaSnapshot?> LoadAllAsync(
         ServerConnection server,
         FunctionDeclarations declarations,
@@ -207,13 +215,13 @@ internal sealed class SchemaLoader
         if (isEmulated && await ServerReset.ResetSettingsAsync(server, s_redirectingSettings) is { } error)
             return HandleFailure(server, error, declarations);
 
-        var size = isClientWaiting
+        var countResult = isClientWaiting
             ? await QueryAsync(server, CockroachCatalogQueries.CountRelations)
             : new ServerQueryResult();
-        if (size.Error is not null)
-            return HandleFailure(server, size.Error, declarations);
+        if (countResult.Error is not null)
+            return HandleFailure(server, countResult.Error, declarations);
 
-        if (int.TryParse(size.FirstValue, out var relations) && relations > MaxInlineRows)
+        if (int.TryParse(countResult.FirstValue, out var relationCount) && relationCount > MaxInlineRows)
             return null;
 
         var variant = isEmulated ? $"CockroachDB {server.GetLoginParameter("crdb_version")}" : null;
@@ -231,10 +239,14 @@ internal sealed class SchemaLoader
             return HandleFailure(server, result.Error, declarations);
 
         var weight = result.Rows.Count + (result.ByteCount >> 8);
-        var before = _fullLoadHash;
+        var previousHash = _fullLoadHash;
         (_fullLoadHash, _rows) = (await ComputeAsync(weight, () => HashRows(result.Rows)), new SchemaRows());
-        if (_fullLoadHash == before && _last is { Graph: not null } && _last.Declarations == declarations)
-            return Store(_last with { BuiltIns = builtIns });
+        if (
+            _fullLoadHash == previousHash
+            && _lastSnapshot is { Graph: not null }
+            && _lastSnapshot.Declarations == declarations
+        )
+            return Store(_lastSnapshot with { BuiltIns = builtIns });
 
         var graph = await ComputeAsync(weight, () =>
         {
@@ -279,15 +291,15 @@ internal sealed class SchemaLoader
     }
 
     /// <summary>
-    /// Rows of this part are gone. While a large part changes, that is put off: its new rows were counted before they
-    /// were fetched, and a row too many only adds doubt.
+    /// Rows of this part were deleted. A large part that is changing gets some tolerance: its rows were counted before
+    /// they were fetched, and a stale row only makes the analysis more cautious.
     /// </summary>
-    private bool HasShrunk(CatalogQueries.Part part, int all, int changed) =>
-        _rows.CountRows(part.Kind) - all > (changed > 0 && all > MaxInlineRows ? MaxInlineRows : 0);
+    private bool HasShrunk(CatalogQueries.Part part, int totalCount, int changedCount) =>
+        _rows.CountRows(part.Kind) - totalCount > (changedCount > 0 && totalCount > MaxInlineRows ? MaxInlineRows : 0);
 
     /// <summary>
     /// If the catalog cannot be read, any name may have any effect. A lost server, a timeout or a conflict may be
-    /// chance, and is retried once. A lock is retried for seven seconds.
+    /// transient, and is retried once. A lock timeout is retried for seven seconds.
     /// </summary>
     private SchemaSnapshot? HandleFailure(
         ServerConnection server,
@@ -295,16 +307,16 @@ internal sealed class SchemaLoader
         FunctionDeclarations declarations
     )
     {
-        var retries = error?.SqlState switch
+        var maxRetries = error?.SqlState switch
         {
             SqlState.LockNotAvailable => 4,
             SqlState.QueryCanceled or SqlState.SerializationFailure => 1,
             _ => server.IsUsable ? 0 : 1,
         };
-        if (++_failures <= retries)
+        if (++_failureCount <= maxRetries)
             return null;
 
-        if (_last is null or { Graph: not null })
+        if (_lastSnapshot is null or { Graph: not null })
             server.Pool.Set.Log.SchemaLoadFailed(server.LogName, error?.Message ?? "unexpected response");
 
         return Store(new SchemaSnapshot(null, null, declarations));
@@ -312,10 +324,10 @@ internal sealed class SchemaLoader
 
     private SchemaSnapshot Store(SchemaSnapshot snapshot)
     {
-        var hasChanged = snapshot != _last;
-        _last = snapshot;
+        var hasChanged = snapshot != _lastSnapshot;
+        _lastSnapshot = snapshot;
         if (snapshot.Graph is not null)
-            _failures = 0;
+            _failureCount = 0;
 
         return snapshot with
         {
@@ -325,7 +337,7 @@ internal sealed class SchemaLoader
 }
 
 /// <summary>The result of a refresh.</summary>
-/// <param name="Graph">Null if there is no catalog to go by. Then every statement is in doubt.</param>
+/// <param name="Graph">Null if the catalog could not be read. Every statement then has unknown effects.</param>
 internal sealed record SchemaSnapshot(SchemaGraph? Graph, BuiltIns? BuiltIns, FunctionDeclarations Declarations)
 {
     /// <summary>The result differs from the one before.</summary>

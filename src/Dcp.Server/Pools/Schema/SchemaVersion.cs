@@ -6,8 +6,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The state of the catalog that a copy was made from. It lets the database confirm the copy for a thirtieth of the
-/// cost of asking what is new if nothing was written on its host, and otherwise for a fifth. On the server's reactor.
+/// The state of the catalog that a copy was made from. Validating the copy costs a fifth as much as querying for
+/// changes, or a thirtieth if nothing was written on the host. On the server's reactor.
 /// </summary>
 /// <param name="source">The server that the copy was read on.</param>
 /// <param name="snapshot">The response to <see cref="CatalogQueries.SelectSnapshot"/>.</param>
@@ -28,9 +28,9 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
     /// <summary>The copy includes the built-in functions of this version.</summary>
     private readonly string? _serverVersion = source.GetLoginParameter("server_version");
 
-    /// <summary>A snapshot is only compared on its own server. The host of another may have restarted.</summary>
+    /// <summary>A snapshot is only compared on its own server. Another server's host may have restarted.</summary>
     private long _serverId = source.Id;
-    private string? _snapshot = snapshot;
+    private string? _transactionSnapshot = snapshot;
 
     /// <summary>The snapshot had changed the last time, so it is not worth a query of its own.</summary>
     private bool _isHostBusy;
@@ -41,10 +41,10 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
         if (server.GetLoginParameter("server_version") != _serverVersion)
             return false;
 
-        var mayBeUnchanged = _snapshot is not null && !_isHostBusy && server.Id == _serverId;
+        var mayBeUnchanged = _transactionSnapshot is not null && !_isHostBusy && server.Id == _serverId;
         if (
             mayBeUnchanged
-            && (await ServerQuery.QueryAsync(server, CatalogQueries.SelectSnapshot)).FirstValue == _snapshot
+            && (await ServerQuery.QueryAsync(server, CatalogQueries.SelectSnapshot)).FirstValue == _transactionSnapshot
         )
             return true;
 
@@ -52,10 +52,10 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
             return false;
 
         var isPrepared = server.Statements.TryTouch(s_checksumStatement);
-        var sql = CatalogQueries.Begin + (isPrepared ? s_executeSql : CatalogQueries.SelectChecksum);
+        var sql = CatalogQueries.SetupSql + (isPrepared ? s_executeSql : CatalogQueries.SelectChecksum);
         var result = await SchemaLoader.QueryAsync(server, sql);
 
-        // A function may have deallocated it.
+        // A function may have deallocated the checksum statement.
         if (result.Error?.SqlState == SqlState.InvalidStatementName)
             server.Statements.Remove(s_checksumStatement);
 
@@ -65,7 +65,11 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
         )
             return false;
 
-        (_isHostBusy, _snapshot, _serverId) = (currentSnapshot != _snapshot, currentSnapshot, server.Id);
+        (_isHostBusy, _transactionSnapshot, _serverId) = (
+            currentSnapshot != _transactionSnapshot,
+            currentSnapshot,
+            server.Id
+        );
 
         // Parse has no lock_timeout, so it follows a successful query. It does not displace a client's statement.
         if (!isPrepared && server.IsUsable && server.Statements.Count < server.Pool.Settings.MaxPreparedStatements)

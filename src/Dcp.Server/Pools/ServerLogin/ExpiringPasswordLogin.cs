@@ -7,14 +7,14 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The login of a server whose password expires: password_command or password_file of its entry gives it. On the
+/// Logs in a server with an expiring password from its entry's password_command or password_file. On the
 /// server's reactor.
 /// </summary>
 internal static class ExpiringPasswordLogin
 {
     private static readonly BlockingCallRunner s_fileThreads = new("dcp-passwords", 4);
 
-    /// <summary>Null: the server can be used.</summary>
+    /// <summary>Runs the login. Returns null on success.</summary>
     /// <param name="logIn">Connects and logs in with these credentials.</param>
     internal static async Task<ServerLoginFailure?> RunAsync(
         ServerConnection server,
@@ -23,9 +23,9 @@ internal static class ExpiringPasswordLogin
     )
     {
         var user = server.Pool.User.Name;
-        var fetch = GetPasswordAsync(server.Pool.Set, server.Pool.Database, user, target);
-        var mayBeStale = fetch.IsCompleted || server.Pool.Database.Config.PasswordSource.File is not null;
-        var result = await fetch;
+        var passwordTask = GetPasswordAsync(server.Pool.Set, server.Pool.Database, user, target);
+        var mayBeStale = passwordTask.IsCompleted || server.Pool.Database.Config.PasswordSource.File is not null;
+        var result = await passwordTask;
         if (result.Password is not { } password)
         {
             var reason = $"no password for user \"{user}\": {result.Problem}";
@@ -39,25 +39,33 @@ internal static class ExpiringPasswordLogin
         var failure = await logIn(ServerCredentials.FromPassword(user, password));
         if (!mayBeStale || !IsPasswordRejection(failure))
             return failure;
-        // It was changed before its time: there may be a new one already.
-        var next = await GetPasswordAsync(server.Pool.Set, server.Pool.Database, user, target, rejected: password);
+        // The password may have been rotated early, so a new one is fetched.
+        var next = await GetPasswordAsync(
+            server.Pool.Set,
+            server.Pool.Database,
+            user,
+            target,
+            rejectedPassword: password
+        );
         return next.Password is { } newPassword && newPassword != password
             ? await logIn(ServerCredentials.FromPassword(user, newPassword))
             : failure;
     }
 
-    /// <summary>Services that check a password elsewhere (by PAM) reject it with the second of the two.</summary>
+    /// <summary>
+    /// Services that check a password elsewhere (by PAM) reject it with invalid_authorization_specification.
+    /// </summary>
     private static bool IsPasswordRejection(ServerLoginFailure? failure) =>
         failure is { IsRejected: true, Error.SqlState: SqlState.InvalidPassword or SqlState.InvalidAuthorization };
 
     /// <summary>Fetches a user's password from the entry's source.</summary>
-    /// <param name="rejected">A password that the database has rejected; null if any will do.</param>
+    /// <param name="rejectedPassword">A password that the database has rejected; null if any will do.</param>
     internal static Task<PasswordResult> GetPasswordAsync(
         PoolSet pools,
         Database database,
         string user,
         Target target,
-        string? rejected = null
+        string? rejectedPassword = null
     )
     {
         var entry = database.Config;
@@ -67,7 +75,7 @@ internal static class ExpiringPasswordLogin
                 ? s_fileThreads.RunAsync(() => ReadPasswordFile(userFile))
                 : Task.FromResult(PasswordResult.Failed("the user name is not valid in a file name"));
         return CommandTemplate.Expand(source.Command!, target, entry.DbName, user) is { } arguments
-            ? pools.Passwords.GetAsync(source, arguments, $"{database.Name}/{user}", rejected)
+            ? pools.Passwords.GetAsync(source, arguments, $"{database.Name}/{user}", rejectedPassword)
             : Task.FromResult(
                 PasswordResult.Failed(
                     "the user name is not valid in password_command",
@@ -81,7 +89,7 @@ internal static class ExpiringPasswordLogin
     {
         try
         {
-            // What is longer than any password is not read to its end.
+            // Reading stops just beyond the maximum password length.
             using StreamReader reader = new(file);
             var text = new char[UserList.MaxSecretLength + 2];
             var password = new string(text, 0, reader.ReadBlock(text)).TrimEnd('\n', '\r');

@@ -14,14 +14,14 @@ internal sealed class HostFailures(TargetSet targets)
     private bool _anyHostReached;
 
     /// <summary>The response of a host that accepts no further connections.</summary>
-    private ServerLoginFailure? _tooManyConnections;
+    private ServerLoginFailure? _tooManyConnectionsFailure;
 
     /// <summary>Records a failed login, and releases the host's connection.</summary>
     internal void RecordFailure(TargetState target, ServerLoginFailure failure)
     {
         target.Release();
         if (failure.Error.SqlState == SqlState.TooManyConnections)
-            _tooManyConnections = failure;
+            _tooManyConnectionsFailure = failure;
         if (failure.ConnectError is not { } reason)
         {
             _anyHostReached = true;
@@ -35,11 +35,11 @@ internal sealed class HostFailures(TargetSet targets)
     }
 
     /// <summary>
-    /// Adds the result for all hosts to the failure of the last one. That all others have the wrong role is no news if
-    /// the right one is full.
+    /// Combines the results of all hosts with the last failure. "Too many connections" takes precedence over a wrong
+    /// role.
     /// </summary>
     internal ServerLoginFailure Summarize(ServerLoginFailure last) =>
-        (last.IsWrongRole ? _tooManyConnections ?? last : last) with
+        (last.IsWrongRole ? _tooManyConnectionsFailure ?? last : last) with
         {
             AnyHostReached = _anyHostReached,
             HostErrors = _anyHostReached ? null : Describe(targets, target => _reasons.GetValueOrDefault(target)),
@@ -62,14 +62,14 @@ internal sealed class HostFailures(TargetSet targets)
                 hosts.Add(host);
         }
 
-        var more = hosts.Count - MaxListedHosts;
-        return more > 0
-            ? $"{string.Join(", ", hosts.Take(MaxListedHosts))}, and {more} more hosts"
+        var omittedCount = hosts.Count - MaxListedHosts;
+        return omittedCount > 0
+            ? $"{string.Join(", ", hosts.Take(MaxListedHosts))}, and {omittedCount} more hosts"
             : string.Join(", ", hosts);
     }
 
     private static string? GetCheckError(TargetState target) =>
-        target.Health?.Report is { IsUp: false, Last: { Passed: false } last }
+        target.Health?.Report is { IsUp: false, LastResult: { Passed: false } last }
             ? last.Info.Length > 0
                 ? last.Info
                 : last.Code

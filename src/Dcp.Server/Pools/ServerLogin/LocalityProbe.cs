@@ -17,7 +17,7 @@ internal static class LocalityProbe
         if (
             targets.PreferredLocality is null
             || target.Locality is not null
-            || server.DedicatedStartup is not null
+            || server.DedicatedStartupParameters is not null
             || !server.Dialect.HasLocalities
         )
             return;

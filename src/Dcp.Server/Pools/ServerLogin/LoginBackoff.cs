@@ -64,7 +64,7 @@ internal sealed class LoginBackoff(PoolTime time)
 
     /// <summary>
     /// Decides whether waiting clients get this error. They get a transient one only after each full interval, so that
-    /// they can outwait it however many attempts dcp makes meanwhile.
+    /// they can wait for it to pass, however often dcp retries meanwhile.
     /// </summary>
     internal bool TryReport(ServerLoginFailure failure, TimeSpan interval, long now)
     {

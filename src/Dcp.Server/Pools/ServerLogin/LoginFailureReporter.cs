@@ -6,12 +6,14 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Reports failing logins as problems. One ends with a success, or a minute after the last failure, because the pool
-/// of a failed login may be gone at once. The log already has a line for each failure. Any thread.
+/// Reports failing logins as problems. A problem ends with a successful login, or a minute after the last failure,
+/// because the pool of a failed login may be gone at once. The log already has a line for each failure. Any thread.
 /// </summary>
 internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock)
 {
-    /// <summary>Maximum number of problems. Clients that have not logged in choose the names of databases.</summary>
+    /// <summary>
+    /// Maximum number of problems. Unauthenticated clients can name any database, so a bound is needed.
+    /// </summary>
     private const int MaxProblems = 20;
 
     /// <summary>Number of rejected clients within a minute that is more than a mistyped password.</summary>
@@ -21,25 +23,25 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
 
     private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<string, long> _lastFailures = new();
+    private readonly ConcurrentDictionary<string, long> _lastFailedAtBySubject = new();
     private readonly Lock _gate = new();
-    private (long Since, int Count) _rejected;
+    private (long Since, int Count) _recentRejections;
 
     /// <summary>Records the result of a server's login; <paramref name="failure"/> is null for a success.</summary>
     internal void RecordServerLogin(Pool pool, ServerLoginFailure? failure)
     {
         if (failure is null)
         {
-            if (!_lastFailures.IsEmpty)
-                EndProblem(pool.Name());
+            if (!_lastFailedAtBySubject.IsEmpty)
+                EndProblem(pool.GetName());
             return;
         }
 
         // An outage and a failing password_command are problems of their own. A wrong name is the client's mistake.
-        var (error, name) = (failure.Error, pool.Name());
+        var (error, name) = (failure.Error, pool.GetName());
         if (
             (!failure.IsRejected && error.SqlState != SqlState.TooManyConnections)
-            || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAuto)
+            || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAutoCreated)
             || problems.IsActive(ProblemKind.Password, name)
         )
             return;
@@ -57,9 +59,9 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     /// <summary>Records the result of auth_query; <paramref name="problem"/> is null for a success.</summary>
     internal void RecordAuthQuery(Pool pool, string? problem)
     {
-        if (problem is null && _lastFailures.IsEmpty)
+        if (problem is null && _lastFailedAtBySubject.IsEmpty)
             return;
-        var subject = $"auth_query of {pool.Name()}";
+        var subject = $"auth_query of {pool.GetName()}";
         if (problem is null)
             EndProblem(subject);
         else
@@ -74,14 +76,14 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     /// <param name="client">The client's database, user and address.</param>
     internal void RecordClientRejection(string client, ErrorFields error)
     {
-        // These have a problem of their own, or come from a shutdown.
+        // These errors are reported as other problems, or come from a shutdown.
         if (error.SqlState is SqlState.ConfigurationFileError or ['5', '7', ..])
             return;
         lock (_gate)
         {
-            if (_rejected.Count == 0 || clock.GetElapsedTime(_rejected.Since) >= s_window)
-                _rejected = (clock.GetTimestamp(), 0);
-            if (++_rejected.Count < MinRejectedClients)
+            if (_recentRejections.Count == 0 || clock.GetElapsedTime(_recentRejections.Since) >= s_window)
+                _recentRejections = (clock.GetTimestamp(), 0);
+            if (++_recentRejections.Count < MinRejectedClients)
                 return;
         }
 
@@ -95,9 +97,9 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     /// <summary>Ends the problems without a recent failure. Called regularly.</summary>
     internal void OnHeartbeat()
     {
-        if (_lastFailures.IsEmpty)
+        if (_lastFailedAtBySubject.IsEmpty)
             return;
-        foreach (var (subject, failedAt) in _lastFailures)
+        foreach (var (subject, failedAt) in _lastFailedAtBySubject)
         {
             if (clock.GetElapsedTime(failedAt) >= s_window)
                 EndProblem(subject);
@@ -108,9 +110,9 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     {
         lock (_gate)
         {
-            if (_lastFailures.Count >= MaxProblems && !_lastFailures.ContainsKey(subject))
+            if (_lastFailedAtBySubject.Count >= MaxProblems && !_lastFailedAtBySubject.ContainsKey(subject))
                 return;
-            _lastFailures[subject] = clock.GetTimestamp();
+            _lastFailedAtBySubject[subject] = clock.GetTimestamp();
             problems.Add(ProblemKind.Login, subject, Printable.Sanitize(text), advice: Printable.Sanitize(advice));
         }
     }
@@ -119,7 +121,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     {
         lock (_gate)
         {
-            if (_lastFailures.TryRemove(subject, out _))
+            if (_lastFailedAtBySubject.TryRemove(subject, out _))
                 problems.Resolve(ProblemKind.Login, subject);
         }
     }

@@ -17,7 +17,7 @@ internal sealed class LoginNotices
             return;
         var text = string.Join("; ", notices.Select(notice => $"{notice.Severity} {notice.Message}"));
         var user = server.Pool.User.Name;
-        if (_lastByUser.TryGetValue(user, out var before) && before == text)
+        if (_lastByUser.TryGetValue(user, out var previousText) && previousText == text)
             return;
         _lastByUser[user] = text;
         server.Pool.Set.Log.ServerNotice(server.LogName, text);

@@ -11,7 +11,7 @@ internal static class LoginSettings
 {
     private const int FirstVersionWithTriggers = 17;
 
-    private const string HasTriggerQuery =
+    private const string LoginTriggerSql =
         "SELECT dathasloginevt FROM pg_catalog.pg_database WHERE datname OPERATOR(pg_catalog.=) pg_catalog.current_database()";
 
     /// <summary>The server's login may have made settings.</summary>
@@ -19,7 +19,7 @@ internal static class LoginSettings
         server.Pool.Database.Config.ConnectQuery is { Length: > 0 } || SupportsTriggers(server);
 
     internal static async Task<bool> HasTriggerAsync(ServerConnection server, TimeSpan timeout) =>
-        SupportsTriggers(server) && (await ServerQuery.QueryAsync(server, HasTriggerQuery, timeout)).FirstValue == "t";
+        SupportsTriggers(server) && (await ServerQuery.QueryAsync(server, LoginTriggerSql, timeout)).FirstValue == "t";
 
     /// <summary>
     /// Runs connect_query, and records the session's settings. If the query fails, this is only logged. False if the
@@ -27,7 +27,7 @@ internal static class LoginSettings
     /// </summary>
     internal static async Task<bool> LoadAsync(ServerConnection server, TimeSpan timeout)
     {
-        if (server.DedicatedStartup is not null || !MayExist(server))
+        if (server.DedicatedStartupParameters is not null || !MayExist(server))
             return true;
 
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);

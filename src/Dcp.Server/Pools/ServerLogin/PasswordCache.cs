@@ -5,7 +5,7 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Passwords that programs have printed, kept until they expire. One run serves all logins that wait for it. The next
-/// password is requested before the old one expires, so that no login waits. Any thread; blocks none.
+/// password is requested before the old one expires, so that no login waits. Any thread; never blocks.
 /// </summary>
 /// <param name="run">Runs a program with a time limit (<see cref="PasswordCommand.RunAsync"/>).</param>
 internal sealed class PasswordCache(
@@ -28,12 +28,12 @@ internal sealed class PasswordCache(
 
     /// <param name="command">The program and its arguments.</param>
     /// <param name="subject">The database and user, for the log.</param>
-    /// <param name="rejected">A password that the database has rejected; null: any is accepted.</param>
+    /// <param name="rejectedPassword">A password that the database has rejected; null: any is accepted.</param>
     internal Task<PasswordResult> GetAsync(
         PasswordSource source,
         IReadOnlyList<string> command,
         string subject,
-        string? rejected = null
+        string? rejectedPassword = null
     )
     {
         var key = string.Join('\0', command);
@@ -47,11 +47,12 @@ internal sealed class PasswordCache(
 
             var now = clock.GetTimestamp();
             var age = clock.GetElapsedTime(cached.FetchedAt, now);
-            var isValid = cached.Result is { Password: { } password } && password != rejected && age < source.Lifetime;
+            var isValid =
+                cached.Result is { Password: { } password } && password != rejectedPassword && age < source.Lifetime;
             var needsRenewal =
                 age >= source.Lifetime * RenewalFraction
                 && (cached.FailedAt is not { } failedAt || clock.GetElapsedTime(failedAt, now) >= s_retryDelay);
-            // On another thread, because UnderWay must be set before the end of the run removes it.
+            // On another thread, because Renewal must be assigned before the finished task clears it.
             if (!isValid || needsRenewal)
                 cached.Renewal ??= Task.Run(() => RenewAsync(cached, command, source.Timeout, subject));
             return isValid ? Task.FromResult(cached.Result!) : cached.Renewal!;
@@ -120,7 +121,7 @@ internal sealed class PasswordCache(
     {
         internal PasswordResult? Result { get; set; }
 
-        /// <summary>The time of the response.</summary>
+        /// <summary>The time at which the command returned the password.</summary>
         internal long FetchedAt { get; set; }
 
         /// <summary>The time of the last run, if it failed.</summary>

@@ -7,15 +7,15 @@ using Dcp.Server.Config.Secrets;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Runs a program that prints a password, and gives up on it after a time. Any thread; blocks none for longer than a
-/// program takes to start.
+/// Runs a program that prints a password, and gives up on it after a time. Any thread; blocks only while the program
+/// starts.
 /// </summary>
 internal static partial class PasswordCommand
 {
     /// <summary>Bytes of standard error that are read; the rest is dropped.</summary>
     private const int MaxStderrBytes = 1000;
 
-    /// <summary>Length from which a piece of the output is hidden in standard error.</summary>
+    /// <summary>Minimum length of a substring of standard output that is redacted from standard error.</summary>
     private const int MinRedactedLength = 4;
 
     private const string Redacted = "***";
@@ -23,7 +23,7 @@ internal static partial class PasswordCommand
     /// <param name="command">The program and its arguments.</param>
     internal static async Task<PasswordResult> RunAsync(IReadOnlyList<string> command, TimeSpan timeout)
     {
-        var name = Path.GetFileName(command[0]);
+        var programName = Path.GetFileName(command[0]);
         ProcessStartInfo info = new(command[0], command.Skip(1))
         {
             RedirectStandardInput = true,
@@ -45,7 +45,7 @@ internal static partial class PasswordCommand
                 var stderr = ReadAsync(process.StandardError.BaseStream, MaxStderrBytes, timeoutSource.Token);
                 await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
                 return ToResult(
-                    name,
+                    programName,
                     process.ExitCode,
                     await output.ConfigureAwait(false),
                     await stderr.ConfigureAwait(false)
@@ -55,13 +55,13 @@ internal static partial class PasswordCommand
             {
                 process.Kill(entireProcessTree: true);
                 return PasswordResult.Failed(
-                    $"{name} took longer than {timeout.TotalSeconds:0.###} s (password_timeout)"
+                    $"{programName} took longer than {timeout.TotalSeconds:0.###} s (password_timeout)"
                 );
             }
         }
         catch (Win32Exception exception)
         {
-            return PasswordResult.Failed($"{name} could not be started", exception.Message);
+            return PasswordResult.Failed($"{programName} could not be started", exception.Message);
         }
     }
 
@@ -69,13 +69,13 @@ internal static partial class PasswordCommand
     private static async Task<string> ReadAsync(Stream stream, int maxBytes, CancellationToken cancellation)
     {
         var kept = new byte[maxBytes];
-        var dropped = new byte[1024];
+        var discardBuffer = new byte[1024];
         var length = 0;
         while (true)
         {
             var hasSpace = length < maxBytes;
             var count = await stream
-                .ReadAsync(hasSpace ? kept.AsMemory(length) : dropped, cancellation)
+                .ReadAsync(hasSpace ? kept.AsMemory(length) : discardBuffer, cancellation)
                 .ConfigureAwait(false);
             if (count == 0)
                 return Encoding.UTF8.GetString(kept, 0, length);
@@ -84,18 +84,18 @@ internal static partial class PasswordCommand
         }
     }
 
-    private static PasswordResult ToResult(string name, int exitCode, string output, string stderr)
+    private static PasswordResult ToResult(string programName, int exitCode, string output, string stderr)
     {
         var password = output.TrimEnd('\n', '\r');
         var detail = RedactStderr(stderr, output);
         if (exitCode != 0)
-            return PasswordResult.Failed($"{name} exited with status {exitCode}", detail);
+            return PasswordResult.Failed($"{programName} exited with status {exitCode}", detail);
         if (password.Length == 0)
-            return PasswordResult.Failed($"{name} printed nothing", detail);
+            return PasswordResult.Failed($"{programName} printed nothing", detail);
         if (password.AsSpan().ContainsAny('\n', '\r', '\0'))
-            return PasswordResult.Failed($"{name} printed more than one line", detail);
+            return PasswordResult.Failed($"{programName} printed more than one line", detail);
         return Encoding.UTF8.GetByteCount(password) > UserList.MaxSecretLength
-            ? PasswordResult.Failed($"{name} printed more than {UserList.MaxSecretLength} bytes", detail)
+            ? PasswordResult.Failed($"{programName} printed more than {UserList.MaxSecretLength} bytes", detail)
             : new PasswordResult(password);
     }
 

@@ -2,8 +2,8 @@ namespace Dcp.Server.Pools;
 
 /// <summary>A password that was asked for, or the reason why there is none.</summary>
 /// <param name="Password">Null: there is none.</param>
-/// <param name="Problem">For clients: it has nothing that a program has said.</param>
-/// <param name="Detail">For the log: the same, with the first line that the program has complained with.</param>
+/// <param name="Problem">The error for clients. It contains no output of the program.</param>
+/// <param name="Detail">The error for the log, with the first line of the program's standard error.</param>
 internal sealed record PasswordResult(string? Password, string Problem = "", string Detail = "")
 {
     internal static PasswordResult Failed(string problem, string detail = "") =>

@@ -21,8 +21,8 @@ internal static class RoleCheck
     )
     {
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
-        var queryTimeline = !target.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
-        if (await probe.RunAsync(server.LoginParameters, queryRole: true, queryTimeline) is not { } info)
+        var shouldQueryTimeline = !target.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
+        if (await probe.RunAsync(server.LoginParameters, queryRole: true, shouldQueryTimeline) is not { } info)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.HidesTimeline |= probe.HidesTimeline;
         var role = info.Role;

@@ -43,7 +43,7 @@ internal static class ServerActivator
         {
             ListenEndPoint = endPoint,
             // This name tells the database's operator the purpose of the connection.
-            DedicatedStartup = [new("client_encoding", encoding), new("application_name", "dcp listens")],
+            DedicatedStartupParameters = [new("client_encoding", encoding), new("application_name", "dcp listens")],
         };
         var pause = pool.Settings.ServerConnectRate is > 0 and var rate
             ? TimeSpan.FromSeconds(1) / rate
@@ -142,12 +142,13 @@ internal static class ServerActivator
 
         if (failure is null)
             server.Pool.OnServerLoggedIn(server);
-        server.Pool.Set.FailedLogins.RecordServerLogin(server.Pool, failure);
+        server.Pool.Set.LoginFailureReporter.RecordServerLogin(server.Pool, failure);
         return UpdateOutage(server, failure);
     }
 
     /// <summary>
-    /// Records whether the database can be reached. If it is given up, new clients get an error instead of waiting.
+    /// Records whether the database can be reached. Once the outage has timed out, new clients get an error instead of
+    /// waiting.
     /// </summary>
     private static ServerLoginFailure? UpdateOutage(ServerConnection server, ServerLoginFailure? failure)
     {
@@ -166,7 +167,7 @@ internal static class ServerActivator
     }
 
     /// <summary>
-    /// Handles the loss of a server before its client has it. Others would probably follow it at once, so there is a
+    /// Handles the loss of a server before its client has it. Replacements would probably be lost too, so there is a
     /// pause first, as after a failed login.
     /// </summary>
     internal static void OnNewServerLost(ServerConnection server) =>
@@ -211,15 +212,17 @@ internal static class ServerActivator
     private static TimeSpan GetCheckTimeout(ServerConnection server)
     {
         var timeout = server.Pool.Settings.ConnectTimeout;
-        return server.TargetState is { IsHealthy: false, Entry.Check.EffectiveTimeout: var check } && check < timeout
-            ? check
+        return
+            server.TargetState is { IsHealthy: false, Entry.Check.EffectiveTimeout: var healthCheckTimeout }
+            && healthCheckTimeout < timeout
+            ? healthCheckTimeout
             : timeout;
     }
 
     private static async Task CheckAsync(ServerConnection server)
     {
         var settings = server.Pool.Settings;
-        // Messages that the server sent while idle are read first, because one may be its goodbye.
+        // Messages that the server sent while idle are read first, because one may be a fatal error.
         var problem = (server.Connection!.IsAlive ? AsyncMessages.Drain(server) : CloseReason.ServerLost)?.Text;
         if (problem is null && settings.CheckQuery is { } query)
         {

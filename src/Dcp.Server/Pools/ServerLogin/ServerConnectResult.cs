@@ -7,10 +7,10 @@ namespace Dcp.Server.Pools;
 /// <param name="IsUnreachable">The host is unreachable, or its certificate is not valid.</param>
 /// <param name="CertificateError">The error for clients if a certificate is the reason: either the user's own, which
 /// does not concern other users, or the host's.</param>
-/// <param name="Tls">The encryption, as in SHOW SERVERS; empty without TLS.</param>
+/// <param name="TlsDescription">The encryption, as in SHOW SERVERS; empty without TLS.</param>
 internal readonly record struct ServerConnectResult(
     Connection? Connection,
-    string Tls,
+    string TlsDescription,
     CloseReason? Error = null,
     bool IsUnreachable = false,
     PoolError? CertificateError = null

@@ -16,7 +16,7 @@ internal static class ServerConnector
     private const char NoResponse = '\uffff';
 
     /// <summary>The error for clients. The log has the details of the certificate.</summary>
-    private static readonly PoolError s_wrongCertificate = new(
+    private static readonly PoolError s_wrongCertificateError = new(
         SqlState.ConnectionFailure,
         CloseReason.HostCertificateInvalid
     );
@@ -41,12 +41,12 @@ internal static class ServerConnector
     {
         SharedDeadline deadline = new(reactor.Clock, timeout);
         var tls = registry.ServerTls;
-        TlsClient? client = null;
+        TlsClient? tlsClient = null;
         if (encryption != Encryption.None && tls.Mode != SslMode.Disable)
         {
             var loaded = await tls.GetForUserAsync(user, reactor);
-            client = loaded.Value;
-            if (client is null)
+            tlsClient = loaded.Value;
+            if (tlsClient is null)
                 return NoCertificate(user, loaded.Problems);
         }
 
@@ -61,16 +61,16 @@ internal static class ServerConnector
             };
         }
 
-        if (client is null)
+        if (tlsClient is null)
             return new ServerConnectResult(connection, "");
         return tls.IsDirect
-            ? await HandshakeAsync(connection, client, target, user, isDirect: true, deadline.Remaining)
-            : await EncryptAsync(connection, client, encryption, target, user, deadline);
+            ? await HandshakeAsync(connection, tlsClient, target, user, isDirect: true, deadline.Remaining)
+            : await EncryptAsync(connection, tlsClient, encryption, target, user, deadline);
     }
 
     private static async Task<ServerConnectResult> EncryptAsync(
         Connection connection,
-        TlsClient client,
+        TlsClient tlsClient,
         Encryption encryption,
         Target target,
         string user,
@@ -81,7 +81,7 @@ internal static class ServerConnector
         connection.Flush();
         var response = await ReadSslResponseAsync(connection, deadline.Remaining);
         if (response == 'S')
-            return await HandshakeAsync(connection, client, target, user, isDirect: false, deadline.Remaining);
+            return await HandshakeAsync(connection, tlsClient, target, user, isDirect: false, deadline.Remaining);
         if (response == 'N' && encryption == Encryption.IfOffered)
             return new ServerConnectResult(connection, "");
         connection.Abort();
@@ -92,19 +92,19 @@ internal static class ServerConnector
 
     private static async Task<ServerConnectResult> HandshakeAsync(
         Connection connection,
-        TlsClient client,
+        TlsClient tlsClient,
         Target target,
         string user,
         bool isDirect,
         TimeSpan timeout
     )
     {
-        TlsTarget tlsTarget = new(client, target.Host, isDirect ? TlsSetup.Protocol : null);
+        TlsTarget tlsTarget = new(tlsClient, target.Host, isDirect ? TlsSetup.AlpnProtocol : null);
         var handshake = await TlsConnection.ConnectAsync(connection, tlsTarget, timeout);
         if (handshake.Connection is { } encrypted)
         {
             // A server that accepts TLS without confirming the protocol's name may not be PostgreSQL.
-            if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
+            if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.AlpnProtocol)
                 return new ServerConnectResult(encrypted, TlsNames.Describe(encrypted));
             encrypted.Abort();
             return Failed(CloseReason.NoAlpn);
@@ -117,7 +117,7 @@ internal static class ServerConnector
             ) with
             {
                 IsUnreachable = true,
-                CertificateError = s_wrongCertificate,
+                CertificateError = s_wrongCertificateError,
             },
             TlsFailure.Alert when TlsAlert.FindCertificateAlert(handshake.Error) is { } alert => Failed(
                 CloseReason.FromMessage(alert)
@@ -166,14 +166,14 @@ internal static class ServerConnector
     /// <summary>The client's error has only the names of the files. The log has their paths.</summary>
     private static ServerConnectResult NoCertificate(string user, IReadOnlyList<string> problems)
     {
-        var brief = problems.Select(text =>
+        var problemsWithoutPaths = problems.Select(text =>
             string.Join(' ', text.Split(' ').Select(word => word.StartsWith('/') ? Path.GetFileName(word) : word))
         );
         return Failed(CloseReason.NoUserCertificate.Format(user, string.Join("; ", problems))) with
         {
             CertificateError = new PoolError(
                 SqlState.InvalidAuthorization,
-                CloseReason.NoUserCertificate.Format(user, string.Join("; ", brief))
+                CloseReason.NoUserCertificate.Format(user, string.Join("; ", problemsWithoutPaths))
             ),
         };
     }

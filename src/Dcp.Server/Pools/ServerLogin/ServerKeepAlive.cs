@@ -150,7 +150,7 @@ internal static class ServerKeepAlive
     /// the entry's own options.
     /// </summary>
     private static bool IsWanted(ServerConnection server) =>
-        server is { DedicatedStartup: null, Dialect.NeedsKeepAliveSettings: true }
+        server is { DedicatedStartupParameters: null, Dialect.NeedsKeepAliveSettings: true }
         && server.Pool.Database.Config.Options?.Contains("tcp_", StringComparison.OrdinalIgnoreCase) != true;
 
     /// <summary>A wrong password must not be tried twice, because it may lock the account.</summary>

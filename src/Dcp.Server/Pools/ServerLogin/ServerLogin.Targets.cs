@@ -18,7 +18,7 @@ internal static partial class ServerLogin
     {
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
         var targets = server.Pool.Set.GetTargets(server.Pool.Database);
-        var requiredRole = server.DedicatedStartup is null
+        var requiredRole = server.DedicatedStartupParameters is null
             ? server.Pool.Database.Config.SessionAttrs
             : SessionAttrs.Any;
         await targets.RefreshAsync();
@@ -31,7 +31,7 @@ internal static partial class ServerLogin
         {
             BalanceRequest request = new(
                 RequiredRole: requiredRole,
-                Tried: tried,
+                TriedTargets: tried,
                 PreferLeastLoaded: targets.NeedsRebalance
             );
             var target = targets.Acquire(request, out _);
@@ -46,7 +46,7 @@ internal static partial class ServerLogin
             if (target is null)
                 return failures.Summarize(failure ?? Unavailable(CloseReason.NoTarget));
             if (failure is not null && !ReferenceEquals(previous?.Entry, target.Entry))
-                LogAttempt(server, failure);
+                LogFailedAttempt(server, failure);
             previous = target;
             tried.Add(target);
             if (deadline.IsExpired)
@@ -80,14 +80,16 @@ internal static partial class ServerLogin
         }
     }
 
-    /// <summary>Most servers may be at any host.</summary>
+    /// <summary>
+    /// The server may connect to this host. Only listening servers and standby pools are tied to one.
+    /// </summary>
     private static bool IsEligible(ServerConnection server, TargetState target) =>
         server.RequiredEndPoint?.Equals(target.EndPoint)
         ?? ReferenceEquals(server.Pool.Database.StandbyTarget ?? target, target);
 
     /// <summary>
     /// Tries one host. If it closes the connection without a response to this user's certificate, it may just have shut
-    /// down, or may reject the certificate. A second attempt tells.
+    /// down, or may reject the certificate. A second attempt distinguishes the two cases.
     /// </summary>
     private static async Task<ServerLoginFailure?> TryHostAsync(
         ServerConnection server,
@@ -135,11 +137,11 @@ internal static partial class ServerLogin
     }
 
     /// <summary>The time limit for one host. If there are several, time must be left for the others.</summary>
-    private static TimeSpan GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHosts)
+    private static TimeSpan GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHostCount)
     {
-        if (otherHosts <= 0)
+        if (otherHostCount <= 0)
             return remaining;
-        var hostTimeout = timeout / (otherHosts + 1);
+        var hostTimeout = timeout / (otherHostCount + 1);
         if (hostTimeout < s_minHostTimeout)
             hostTimeout = s_minHostTimeout;
         return hostTimeout < remaining ? hostTimeout : remaining;

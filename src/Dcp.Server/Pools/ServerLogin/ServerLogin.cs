@@ -19,7 +19,7 @@ internal static partial class ServerLogin
     /// <summary>
     /// Logs the failure of one target before the next is tried, because no other place would show it.
     /// </summary>
-    private static void LogAttempt(ServerConnection server, ServerLoginFailure failure) =>
+    private static void LogFailedAttempt(ServerConnection server, ServerLoginFailure failure) =>
         server.Pool.Set.Log.ServerClosed(
             server.LogName,
             failure.Error.Reason,
@@ -62,12 +62,18 @@ internal static partial class ServerLogin
         if (server.Pool.Set.Log.IsVerbose)
             server.Pool.Set.Log.ServerConnecting(server.LogName, endPoint);
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
-        var (first, second) = server.Pool.Set.Registry.ServerTls.GetEncryptionAttempts(targetState.Entry.Target);
-        var failure = await ConnectAsync(server, targetState, endPoint, credentials, first, deadline);
-        if (failure is not { MayDependOnEncryption: true } || second is not { } fallback || deadline.IsExpired)
+        var (firstEncryption, secondEncryption) = server.Pool.Set.Registry.ServerTls.GetEncryptionAttempts(
+            targetState.Entry.Target
+        );
+        var failure = await ConnectAsync(server, targetState, endPoint, credentials, firstEncryption, deadline);
+        if (
+            failure is not { MayDependOnEncryption: true }
+            || secondEncryption is not { } fallback
+            || deadline.IsExpired
+        )
             return failure;
         if (!failure.IsRejected)
-            LogAttempt(server, failure);
+            LogFailedAttempt(server, failure);
         var retryFailure = await ConnectAsync(server, targetState, endPoint, credentials, fallback, deadline);
 
         // Of two rejections, the encrypted one is more useful. The other may only be about the encryption.
@@ -135,14 +141,16 @@ internal static partial class ServerLogin
                 MayDependOnEncryption = result.IsTlsFailure,
                 ConnectError = result.ConnectError,
             };
-        server.OnConnected(connection, target, endPoint, result.Tls);
+        server.OnConnected(connection, target, endPoint, result.TlsDescription);
         var failure = await LogInAsync(server, credentials, deadline.Remaining);
         if (failure is not null)
             connection.Abort();
 
         // If the host did not support the requested encryption, it was already tried without.
         return
-            failure is { MayDependOnEncryption: true } && encryption == Encryption.IfOffered && result.Tls.Length == 0
+            failure is { MayDependOnEncryption: true }
+            && encryption == Encryption.IfOffered
+            && result.TlsDescription.Length == 0
             ? failure with
             {
                 MayDependOnEncryption = false,
@@ -217,7 +225,7 @@ internal static partial class ServerLogin
             [
                 new("user", server.Pool.User.Name),
                 new("database", server.Pool.Database.Config.DbName),
-                .. server.DedicatedStartup ?? GetStartupParameters(server.Pool),
+                .. server.DedicatedStartupParameters ?? GetStartupParameters(server.Pool),
                 .. ServerKeepAlive.GetParameters(server),
             ]
         );
@@ -240,7 +248,7 @@ internal static partial class ServerLogin
         if (entry.ApplicationName is { } name)
             parameters.Add(new("application_name", name));
         if (FollowerReads.AppliesToAllServers(entry))
-            parameters.Add(new(FollowerReads.Setting, "on"));
+            parameters.Add(new(FollowerReads.SettingName, "on"));
         var quality = pool.Settings.QualityOfService;
         if (entry.Dialect.HasQualityOfService && quality != QualityOfService.Usual)
             parameters.Add(new("default_transaction_quality_of_service", ValueKinds.QualityOfService.Format(quality)));
@@ -255,7 +263,7 @@ internal static partial class ServerLogin
     {
         var schema = server.Pool.Database.Schema;
         if (
-            server.DedicatedStartup is not null
+            server.DedicatedStartupParameters is not null
             || !schema.NeedsFirstLoad
             || await schema.RefreshAsync(server, isClientWaiting: true)
         )
@@ -304,9 +312,9 @@ internal static partial class ServerLogin
         new(new PoolError(SqlState.ConnectionFailure, reason), IsRejected: false);
 
     /// <summary>
-    /// Forgets the error that the database does not exist. A healthy host gives it, and it may change at any moment, so
-    /// only clients that are already waiting get it. If the pool has a minimum, there is a pause first, so that its
-    /// servers are not tried again at once.
+    /// Clears a cached "database does not exist" error. The database may be created at any moment, so only clients that
+    /// are already waiting get the error. If the pool has a minimum, there is a pause first, so that its servers are
+    /// not tried again at once.
     /// </summary>
     private static void ClearFailureSoon(ServerConnection server)
     {
@@ -347,7 +355,7 @@ internal static partial class ServerLogin
         var message = failure.ServerError is { } error ? error.Message : failure.Message;
         if (failure.SqlState == SqlState.InvalidCatalogName)
             ClearFailureSoon(server);
-        // The client would otherwise take it for the response to its own password.
+        // Without this detail, the client would think that its own password was rejected.
         var detail =
             failure.ServerError?.SqlState == SqlState.InvalidPassword
                 ? "The database rejected dcp's password for this user. Check auth_file or the database entry."

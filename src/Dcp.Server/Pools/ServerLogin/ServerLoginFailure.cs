@@ -20,7 +20,9 @@ internal sealed record ServerLoginFailure(PoolError Error, bool IsRejected, bool
     /// <summary>The reason why the host accepted no connection; null if it did.</summary>
     internal string? ConnectError { get; init; }
 
-    /// <summary>Each host with the reason why it accepted no connection; null if one did, or may.</summary>
+    /// <summary>
+    /// Each host with the reason why it accepted no connection; null if a host accepted one, or was not tried.
+    /// </summary>
     internal string? HostErrors { get; init; }
 
     /// <summary>The host itself has sent the error.</summary>

@@ -7,7 +7,8 @@ namespace Dcp.Server.Pools;
 /// <summary>The TLS settings for servers (server_tls_sslmode and its files). Immutable.</summary>
 /// <param name="Client">The settings to offer and check; null with <see cref="SslMode.Disable"/>. Without a certificate
 /// if each user has one.</param>
-/// <param name="SettingsKey">The original settings. Servers that were opened with others have to be replaced.</param>
+/// <param name="SettingsKey">The settings as one string. Servers opened under a different key have to be
+/// replaced.</param>
 internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string SettingsKey = "")
 {
     /// <summary>

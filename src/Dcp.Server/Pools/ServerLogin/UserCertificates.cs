@@ -14,11 +14,11 @@ namespace Dcp.Server.Pools;
 /// <param name="keyPath">Null if the certificate files also contain the keys.</param>
 internal sealed class UserCertificates(TlsClient baseClient, string certificatePath, string? keyPath)
 {
-    private readonly ConcurrentDictionary<string, TlsClient> _loaded = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TlsClient> _tlsClientsByUser = new(StringComparer.Ordinal);
 
     /// <summary>The loaded certificate, if it is still valid; null if <see cref="Load"/> is needed.</summary>
     internal TlsClient? Find(string user, DateTimeOffset now) =>
-        _loaded.TryGetValue(user, out var client)
+        _tlsClientsByUser.TryGetValue(user, out var client)
         && client.Validity is { } validity
         && now >= validity.From
         && now < validity.To
@@ -29,7 +29,9 @@ internal sealed class UserCertificates(TlsClient baseClient, string certificateP
     internal TlsLoadResult<TlsClient> Load(string user, DateTimeOffset now)
     {
         if (UserFile.Resolve(certificatePath, user) is not { } file)
-            return Invalid($"the user name is not valid in a file name: allowed characters are {UserFile.Allowed}");
+            return Invalid(
+                $"the user name is not valid in a file name: allowed characters are {UserFile.AllowedUserNames}"
+            );
         var keyFile = keyPath is null ? null : UserFile.Resolve(keyPath, user);
         if (KeyFile.CheckPermissions(keyFile ?? file) is { } problem)
             return Invalid(problem);
@@ -40,7 +42,7 @@ internal sealed class UserCertificates(TlsClient baseClient, string certificateP
             return Invalid($"{file}: not valid before {Format(validity.From)}");
         if (now >= validity.To)
             return Invalid($"{file}: expired at {Format(validity.To)}");
-        _loaded[user] = client;
+        _tlsClientsByUser[user] = client;
         return loaded;
     }
 

@@ -8,7 +8,7 @@ internal sealed class AuthQueryResult
     private const int ExpectedColumns = 2;
 
     /// <summary>The user's name in the database; null if there is no such user.</summary>
-    internal string? Name { get; private init; }
+    internal string? UserName { get; private init; }
 
     /// <summary>The user's secret. With NULL, no login that needs a password succeeds.</summary>
     internal UserSecret Secret { get; private init; } = UserSecret.NoPassword;
@@ -23,7 +23,7 @@ internal sealed class AuthQueryResult
         // Functions such as PgBouncer's example return NULL for an unknown user. As in PgBouncer, the last of several
         // rows counts.
         return result.Rows.FindLast(row => row is [not null, _]) is [{ } name, var secret]
-            ? new AuthQueryResult { Name = name, Secret = UserSecret.Parse(secret) }
+            ? new AuthQueryResult { UserName = name, Secret = UserSecret.Parse(secret) }
             : new AuthQueryResult();
     }
 }

@@ -10,8 +10,8 @@ internal static class CommandTag
     internal const int MaxLength = 32;
 
     /// <summary>
-    /// The tag ends with a number of rows and says nothing else, as for nearly all statements. (CockroachDB counts the
-    /// rows of an IMPORT.)
+    /// The tag ends with a number of rows and says nothing else, as for nearly all statements. IMPORT is excluded:
+    /// CockroachDB adds a row count to it, but it may change the schema.
     /// </summary>
     internal static bool IsRowCount(ReadOnlySpan<byte> body) =>
         body.Length > 2 && body[^2] is >= (byte)'0' and <= (byte)'9' && body[1] != (byte)'M';

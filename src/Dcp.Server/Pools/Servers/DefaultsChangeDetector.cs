@@ -13,15 +13,15 @@ internal sealed class DefaultsChangeDetector
     /// <summary>Hosts with different defaults behind one address must not cause a reconnect with each login.</summary>
     private static readonly TimeSpan s_minReconnectInterval = TimeSpan.FromSeconds(10);
 
-    private Login? _last;
+    private ObservedDefaults? _lastObserved;
 
     /// <summary>Compares a server that has just logged in with the one before it.</summary>
     internal void Check(ServerConnection server, TargetState target)
     {
-        var (last, reactor, defaults) = (_last, server.Reactor, server.Defaults.Reported);
+        var (last, reactor, defaults) = (_lastObserved, server.Reactor, server.Defaults.Reported);
         if (last is null || last.Target != target || server.Pool.Settings.PoolMode == PoolMode.Session)
         {
-            _last = new Login(target, defaults, null);
+            _lastObserved = new ObservedDefaults(target, defaults, null);
             return;
         }
 
@@ -31,10 +31,10 @@ internal sealed class DefaultsChangeDetector
         )
             return;
 
-        _last = new Login(target, defaults, reactor.Now);
+        _lastObserved = new ObservedDefaults(target, defaults, reactor.Now);
         server.Pool.DrainTarget(target, CloseReason.ConfigurationChanged, abort: false);
         server.CloseReason = null;
     }
 
-    private sealed record Login(TargetState Target, ParameterValues Defaults, long? ReplacedAt);
+    private sealed record ObservedDefaults(TargetState Target, ParameterValues Defaults, long? ReplacedAt);
 }

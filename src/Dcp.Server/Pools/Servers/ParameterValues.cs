@@ -11,39 +11,39 @@ internal sealed class ParameterValues
 {
     internal static readonly ParameterValues Empty = new([]);
 
-    internal const string Superuser = "is_superuser";
+    internal const string SuperuserName = "is_superuser";
 
     /// <summary>The value of a setting that a server may or may not have. No client's value equals it.</summary>
-    private const string Unknown = "\0";
+    private const string UnknownValue = "\0";
 
     /// <summary>
     /// Parameters in which PgBouncer describes itself at a login. A client of dcp gets dcp's own values, even if the
     /// server is a PgBouncer.
     /// </summary>
-    internal const string PoolerVersion = "pgbouncer.version",
-        PoolerMode = "pgbouncer.pool_mode",
-        PoolerMaxStatements = "pgbouncer.max_prepared_statements";
+    internal const string PoolerVersionName = "pgbouncer.version",
+        PoolerModeName = "pgbouncer.pool_mode",
+        PoolerMaxStatementsName = "pgbouncer.max_prepared_statements";
 
     /// <summary>
     /// Parameters that servers report, but that are read-only. They are never set and never compared.
     /// </summary>
-    private static readonly string[] s_readOnly =
+    private static readonly string[] s_readOnlyNames =
     [
         "server_version",
         "server_encoding",
-        Superuser,
+        SuperuserName,
         "session_authorization",
         "in_hot_standby",
         "integer_datetimes",
         "crdb_version",
         "scram_iterations",
-        PoolerVersion,
-        PoolerMode,
-        PoolerMaxStatements,
+        PoolerVersionName,
+        PoolerModeName,
+        PoolerMaxStatementsName,
     ];
 
     /// <summary>Parameters whose values are not case-sensitive.</summary>
-    private static readonly string[] s_caseInsensitive =
+    private static readonly string[] s_caseInsensitiveNames =
     [
         "client_encoding",
         "DateStyle",
@@ -62,7 +62,7 @@ internal sealed class ParameterValues
     private readonly long _sequence = Interlocked.Increment(ref s_nextSequence);
 
     /// <summary>
-    /// Unsure until they are needed. Not nullable, because another reactor could see the flag without the value.
+    /// Uncertain until first computed. Not nullable, because another reactor could see a torn write.
     /// </summary>
     private LexerRules _rules = LexerRules.Uncertain;
 
@@ -73,7 +73,7 @@ internal sealed class ParameterValues
 
     internal int Count => _items.Length;
 
-    /// <summary>The rules by which a session with these parameters reads texts.</summary>
+    /// <summary>The lexer rules of a session with these parameters.</summary>
     internal LexerRules Rules => _rules is var cached and not LexerRules.Uncertain ? cached : _rules = ComputeRules();
 
     internal string? this[string name]
@@ -100,7 +100,8 @@ internal sealed class ParameterValues
     internal static ParameterValues From(IEnumerable<KeyValuePair<string, string>> items) =>
         items.Aggregate(Empty, (values, item) => values.With(item.Key, item.Value));
 
-    internal static bool IsReadOnly(string name) => Array.Exists(s_readOnly, readOnly => NamesEqual(readOnly, name));
+    internal static bool IsReadOnly(string name) =>
+        Array.Exists(s_readOnlyNames, readOnly => NamesEqual(readOnly, name));
 
     /// <summary>The set with one changed value; the same object if it already has that value.</summary>
     internal ParameterValues With(string name, string value)
@@ -140,7 +141,7 @@ internal sealed class ParameterValues
 
     /// <summary>The set with settings that have to be set or reset, whatever the next client wants.</summary>
     internal ParameterValues WithUnknown(IEnumerable<string> names) =>
-        names.Aggregate(this, (values, name) => values.With(name, Unknown));
+        names.Aggregate(this, (values, name) => values.With(name, UnknownValue));
 
     internal ParameterValues Without(string name) =>
         this[name] is null ? this : new ParameterValues(Array.FindAll(_items, item => !NamesEqual(item.Key, name)));
@@ -226,5 +227,5 @@ internal sealed class ParameterValues
         || (string.Equals(a, b, StringComparison.OrdinalIgnoreCase) && IsCaseInsensitive(name));
 
     private static bool IsCaseInsensitive(string name) =>
-        Array.Exists(s_caseInsensitive, cached => NamesEqual(cached, name));
+        Array.Exists(s_caseInsensitiveNames, candidate => NamesEqual(candidate, name));
 }

@@ -38,5 +38,5 @@ internal readonly struct PoolServers(int reactorCount)
         Shared.CountInState(state) + _dedicated.CountInState(state) + _inherited.CountInState(state);
 
     internal int CountBeingChecked() =>
-        Shared.CountInState(ServerState.Tested) == 0 ? 0 : Shared.Tested.Count(server => server.IsBeingChecked);
+        Shared.CountInState(ServerState.Tested) == 0 ? 0 : Shared.TestedServers.Count(server => server.IsBeingChecked);
 }

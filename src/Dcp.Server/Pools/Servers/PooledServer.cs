@@ -15,7 +15,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>
     /// The startup parameters of a server that serves a single client, and is closed after it; otherwise null.
     /// </summary>
-    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartup { get; init; }
+    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartupParameters { get; init; }
 
     /// <summary>
     /// The server serves a single client, and takes no slot in the pool, because the client already had it in another
@@ -29,7 +29,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     internal bool IsListening { get; init; }
 
     internal ServerKind Kind =>
-        DedicatedStartup is null ? ServerKind.Shared
+        DedicatedStartupParameters is null ? ServerKind.Shared
         : IsListening ? ServerKind.Listening
         : IsInherited ? ServerKind.Inherited
         : ServerKind.Dedicated;
@@ -76,7 +76,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
 
     internal long IdleSince { get; set; }
 
-    /// <summary>The time of the last request that it received while it owed nothing.</summary>
+    /// <summary>The time of the last request that the server received with no replies pending.</summary>
     internal long LastRequestAt { get; set; }
 
     /// <summary>
@@ -98,7 +98,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     internal bool IsParked { get; set; }
 
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
-    internal int PendingCancels { get; set; }
+    internal int PendingCancelCount { get; set; }
 
     /// <summary>Keeps an earlier reason, except a pause, which a pinned client's server may outlast.</summary>
     internal void MarkForClose(CloseReason reason)
@@ -110,9 +110,9 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>The server could run a request of a client with these parameters as it is.</summary>
     internal virtual bool MatchesParameters(ParameterValues parameters) => true;
 
-    /// <summary>The server's own part of the pool's lifetime.</summary>
-    internal long GetJitteredLifetime(long lifetime, int jitter) =>
-        jitter == 0 ? lifetime : (long)(lifetime * (1 - (jitter / 100.0 * ConnectionIds.GetJitter(Id))));
+    /// <summary>The lifetime, shortened by this server's jitter.</summary>
+    internal long GetJitteredLifetime(long lifetime, int jitterPercent) =>
+        jitterPercent == 0 ? lifetime : (long)(lifetime * (1 - (jitterPercent / 100.0 * ConnectionIds.GetJitter(Id))));
 }
 
 /// <summary>The use of a server, which decides the limits that apply to it.</summary>

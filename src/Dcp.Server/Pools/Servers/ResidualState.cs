@@ -29,11 +29,12 @@ internal struct ResidualState
     /// Records the login of the next client. Clients of different logins may be hostile to each other, so a server that
     /// passes between them is always reset, whatever their statements said.
     /// </summary>
-    /// <param name="separatesClients">That holds for all clients (server_clean_always).</param>
-    internal void OnLogin(string login, long clientId, bool separatesClients)
+    /// <param name="resetsBetweenClients">Resets between any two clients, even of one login
+    /// (server_clean_always).</param>
+    internal void OnLogin(string login, long clientId, bool resetsBetweenClients)
     {
         var isOtherLogin = _lastLogin != login;
-        if (_lastLogin is not null && (isOtherLogin || (separatesClients && _lastClientId != clientId)))
+        if (_lastLogin is not null && (isOtherLogin || (resetsBetweenClients && _lastClientId != clientId)))
             Dirty = DirtyState.All;
 
         _lastClientId = clientId;

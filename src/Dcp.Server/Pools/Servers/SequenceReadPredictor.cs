@@ -4,9 +4,9 @@ using System.Collections.Concurrent;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The writes of a pool after which applications ask for currval or lastval in a later transaction, as PHP's
-/// lastInsertId() does. Only these keep their server for a moment. Until a client has asked, none does. Any thread; a
-/// lost update only changes a count by one.
+/// Predicts which writes are followed by currval or lastval in a later transaction, as with PHP's lastInsertId(). Only
+/// after those does a client keep its server briefly, and only once such a read has been seen. Any thread; a lost
+/// update only changes a count by one.
 /// </summary>
 internal sealed class SequenceReadPredictor
 {
@@ -17,9 +17,11 @@ internal sealed class SequenceReadPredictor
     private const int IdlePenalty = 8;
     private const int MaxWrites = 1000;
 
-    /// <summary>The hold after a write that no read has followed yet, and after one that a read has.</summary>
-    internal static readonly TimeSpan TrialHold = TimeSpan.FromMilliseconds(250),
-        MaxHold = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// How long a server is held after a write: without and with an earlier sequence read after that write.
+    /// </summary>
+    internal static readonly TimeSpan TrialHoldTime = TimeSpan.FromMilliseconds(250),
+        MaxHoldTime = TimeSpan.FromSeconds(1);
 
     private static readonly SearchValues<byte> s_valueStarts = SearchValues.Create("('=0123456789\0"u8);
 
@@ -40,7 +42,7 @@ internal sealed class SequenceReadPredictor
 
     /// <summary>The longest time for which an idle client keeps its server after this write.</summary>
     internal TimeSpan GetHoldTime(int key) =>
-        _writes.TryGetValue(key, out var write) && write.MaxReads > 0 ? MaxHold : TrialHold;
+        _writes.TryGetValue(key, out var write) && write.MaxReads > 0 ? MaxHoldTime : TrialHoldTime;
 
     /// <summary>Records a write. Returns the number of reads to wait for.</summary>
     internal int RecordWrite(int key)
@@ -54,23 +56,23 @@ internal sealed class SequenceReadPredictor
     }
 
     /// <summary>Records that a write was followed by this many reads so far.</summary>
-    internal void RecordReads(int key, int reads)
+    internal void RecordReads(int key, int readCount)
     {
         if (_writes.Count >= MaxWrites && !_writes.ContainsKey(key))
             _writes.Clear();
 
         var write = _writes.GetOrAdd(key, static _ => new WriteHistory());
-        (write.Credit, write.MaxReads) = (MaxCredit, Math.Max(write.MaxReads, reads));
+        (write.Credit, write.MaxReads) = (MaxCredit, Math.Max(write.MaxReads, readCount));
     }
 
     /// <summary>Records that a client kept its server in vain, after this many reads.</summary>
-    internal void RecordExpiredHold(int key, int reads)
+    internal void RecordExpiredHold(int key, int readCount)
     {
         if (!_writes.TryGetValue(key, out var write))
             return;
 
-        if (reads > 0)
-            write.MaxReads = reads;
+        if (readCount > 0)
+            write.MaxReads = readCount;
         else
             write.Credit -= write.MaxReads > 0 ? IdlePenalty : MaxCredit;
     }

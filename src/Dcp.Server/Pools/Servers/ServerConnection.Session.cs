@@ -20,7 +20,7 @@ internal sealed partial class ServerConnection
     /// <summary>The last values that the server has reported, whether they are set or defaults.</summary>
     internal ParameterValues Reported { get; private set; } = ParameterValues.Empty;
 
-    /// <summary>A report has arrived since <see cref="Reported"/> was compared with the overrides.</summary>
+    /// <summary>A ParameterStatus has arrived since <see cref="Reported"/> was compared with the overrides.</summary>
     internal bool HasNewReports { get; private set; }
 
     /// <summary>All values that dcp knows.</summary>
@@ -47,8 +47,8 @@ internal sealed partial class ServerConnection
         ProcessId = processId;
         CancelKey = cancelKey;
         ConnectedAt = Reactor.Now;
-        Superuser = GetLoginParameter(ParameterValues.Superuser);
-        InRecovery = GetLoginParameter(TargetRole.InHotStandby) is { } recovery ? recovery == "on" : null;
+        ReportedSuperuser = GetLoginParameter(ParameterValues.SuperuserName);
+        InRecovery = GetLoginParameter(TargetRole.HotStandbyParameter) is { } recovery ? recovery == "on" : null;
         Reported = Defaults.Reported = ParameterValues
             .From(loginParameters)
             .Where(name => !ParameterValues.IsReadOnly(name) && Dialect.ReportsChangesOf(name));
@@ -61,11 +61,11 @@ internal sealed partial class ServerConnection
     internal void OnAccepted()
     {
         // If the login began before the host or login changed, this may be a server of another database.
-        if (DedicatedStartup is not null || CloseReason is not null)
+        if (DedicatedStartupParameters is not null || CloseReason is not null)
             return;
 
         if (!HasServed && TargetState is not null)
-            Pool.OutdatedDefaults.Check(this, TargetState);
+            Pool.DefaultsChangeDetector.Check(this, TargetState);
 
         Pool.RecordLoginParameters(this);
     }
@@ -99,12 +99,12 @@ internal sealed partial class ServerConnection
             UpdateDefaultsFromReports();
     }
 
-    /// <summary>Records overrides that an error has brought back, or an equal set that clients share.</summary>
+    /// <summary>Replaces the overrides after a rollback, or with an equal object that clients share.</summary>
     internal void ReplaceOverrides(ParameterValues overrides) => Overrides = overrides;
 
     /// <summary>Returns one object for the reported values and a client's equal ones, to compare them faster.</summary>
-    internal ParameterValues ShareReported(ParameterValues equal) =>
-        Reported = ParameterValues.Canonicalize(equal, Reported);
+    internal ParameterValues ShareReported(ParameterValues clientValues) =>
+        Reported = ParameterValues.Canonicalize(clientValues, Reported);
 
     /// <summary>Records that the server has received a client's whole session from another server.</summary>
     internal void OnSessionImported(ParameterValues overrides, ParameterValues reported, SqlPreparedStatements prepared)
@@ -117,17 +117,19 @@ internal sealed partial class ServerConnection
 
     internal void OnSqlPrepared(SqlPreparedStatements statements) => SqlPrepared = statements;
 
-    internal void OnListening(ChannelSet channels) => Channels = channels;
+    internal void OnChannelsChanged(ChannelSet channels) => Channels = channels;
 
     internal void OnCustomSettingsDefined(ulong bits) => DefinedCustomSettings |= bits;
 
-    /// <summary>Compares new reports with the overrides. False if those do not explain them.</summary>
-    internal bool TryExplainReports() => !(HasNewReports = !MatchesReported(Overrides));
+    /// <summary>
+    /// Compares newly reported values with the overrides. False if the overrides do not account for them.
+    /// </summary>
+    internal bool TryReconcileReports() => !(HasNewReports = !MatchesReported(Overrides));
 
     /// <summary>
     /// Counts every changed report as an override, here and in a client's overrides, which it returns.
     /// </summary>
-    internal ParameterValues AdoptReports(ParameterValues client)
+    internal ParameterValues AdoptReports(ParameterValues clientOverrides)
     {
         HasNewReports = false;
         foreach (var (name, defaultValue) in Defaults.Reported.Items)
@@ -137,10 +139,10 @@ internal sealed partial class ServerConnection
 
             var value = Reported[name]!;
             Overrides = value == defaultValue ? Overrides.Without(name) : Overrides.With(name, value);
-            client = value == defaultValue ? client.Without(name) : client.With(name, value);
+            clientOverrides = value == defaultValue ? clientOverrides.Without(name) : clientOverrides.With(name, value);
         }
 
-        return client;
+        return clientOverrides;
     }
 
     /// <summary>
@@ -163,7 +165,7 @@ internal sealed partial class ServerConnection
     internal bool MatchesReported(string name, ParameterValues overrides) =>
         Reported.Has(name, overrides[name] ?? Defaults.Reported[name]!);
 
-    /// <summary>The same for all reported values.</summary>
+    /// <summary>All reported values follow from these overrides and the defaults.</summary>
     internal bool MatchesReported(ParameterValues overrides)
     {
         foreach (var (name, _) in Defaults.Reported.Items)
@@ -182,14 +184,14 @@ internal sealed partial class ServerConnection
     private void UpdateDefaultsFromReports()
     {
         HasNewReports = false;
-        var before = Defaults.Reported;
-        foreach (var (name, _) in before.Items)
+        var previousDefaults = Defaults.Reported;
+        foreach (var (name, _) in previousDefaults.Items)
         {
             if (Overrides[name] is null)
                 Defaults.Reported = Defaults.Reported.With(name, Reported[name]!);
         }
 
-        if (!ReferenceEquals(before, Defaults.Reported) && Pool.LoginParameters.Count > 0)
+        if (!ReferenceEquals(previousDefaults, Defaults.Reported) && Pool.LoginParameters.Count > 0)
             Pool.UpdateDefaults(Defaults.Reported);
     }
 
@@ -223,9 +225,9 @@ internal sealed partial class ServerConnection
     /// <summary>Records a parameter that the server has reported.</summary>
     internal void OnParameterStatus(string name, string value)
     {
-        if (name == ParameterValues.Superuser)
-            Superuser = value;
-        if (name == TargetRole.InHotStandby)
+        if (name == ParameterValues.SuperuserName)
+            ReportedSuperuser = value;
+        if (name == TargetRole.HotStandbyParameter)
         {
             InRecovery = value == "on";
             // Posted, because the server may now be closed, which must not happen while its message is being read.
@@ -264,9 +266,9 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>Closes the least recently used prepared statements, until there are fewer than this.</summary>
-    internal void CloseOldestStatements(int limit)
+    internal void CloseOldestStatements(int maxCount)
     {
-        while (Statements.TryEvict(limit, out var evicted))
+        while (Statements.TryEvict(maxCount, out var evicted))
             CloseStatement(evicted);
     }
 

@@ -44,7 +44,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal EndPoint? EndPoint { get; private set; }
 
     /// <summary>The encryption, as in SHOW SERVERS; empty without TLS.</summary>
-    internal string Tls { get; private set; } = "";
+    internal string TlsDescription { get; private set; } = "";
 
     internal ReplyQueue Replies { get; } = new();
 
@@ -63,7 +63,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal int PendingPrependedResponses { get; private set; }
 
     /// <summary>
-    /// Those statements may have changed parameters that the server reports. It does so with the next ReadyForQuery,
+    /// Prepended statements may have changed parameters, which the server reports with the next ReadyForQuery,
     /// together with the changes by the client's own request.
     /// </summary>
     internal bool AwaitsParameterStatus { get; private set; }
@@ -80,7 +80,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters { get; private set; } = [];
 
     /// <summary>The last reported value of is_superuser, which depends on the role; null if there was none.</summary>
-    internal string? Superuser { get; private set; }
+    internal string? ReportedSuperuser { get; private set; }
 
     /// <summary>The last reported value of in_hot_standby; null if there was none.</summary>
     internal bool? InRecovery { get; private set; }
@@ -122,10 +122,10 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal bool IsReadyForTransfer =>
         IsUsable
         && Residue.Dirty == DirtyState.None
-        && DedicatedStartup is null
+        && DedicatedStartupParameters is null
         && Channels.IsEmpty
         && CloseReason is null
-        && PendingCancels == 0
+        && PendingCancelCount == 0
         && Connection is { UnsentBytes: 0 } connection
         && Pool.Set.CanTransfer(connection);
 
@@ -183,7 +183,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     {
         Connection = connection;
         Replies.Reset();
-        Tls = tls;
+        TlsDescription = tls;
         Target = target;
         EndPoint = endPoint;
     }

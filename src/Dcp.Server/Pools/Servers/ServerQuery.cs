@@ -6,9 +6,9 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Runs dcp's own SQL on a server that owes nothing and belongs to the caller: parameters, reset query, connect_query,
-/// queries. No client sees the response. The connection's owner is not called meanwhile, and is the same afterwards. On
-/// the server's reactor.
+/// Runs dcp's own SQL on a server that the caller owns and that has no pending replies, such as resets and probes. No
+/// client sees the response. The connection's owner is not called meanwhile, and is the same afterwards. On the
+/// server's reactor.
 /// </summary>
 /// <remarks>
 /// All members return an error if the server has sent one, or cannot be used for another query. Their time limit is
@@ -144,7 +144,7 @@ internal static class ServerQuery
     )
     {
         var connection = server.Connection!;
-        var owner = connection.Owner;
+        var previousOwner = connection.Owner;
         Signal signal = new(server.Reactor);
         connection.Owner = signal;
         var effectiveTimeout = timeout ?? server.Pool.Settings.ConnectTimeout;
@@ -185,7 +185,7 @@ internal static class ServerQuery
         {
             // A connection that was closed meanwhile has no owner any more.
             if (ReferenceEquals(connection.Owner, signal))
-                connection.Owner = owner;
+                connection.Owner = previousOwner;
         }
     }
 

@@ -15,7 +15,7 @@ internal enum ServerState
     /// <summary>Linked to a client, or on its way to one.</summary>
     Active,
 
-    /// <summary>Released in session mode; the reset query runs.</summary>
+    /// <summary>Running an internal query, such as the reset or check query.</summary>
     Tested,
 
     /// <summary>

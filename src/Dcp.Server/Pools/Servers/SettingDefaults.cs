@@ -12,9 +12,9 @@ internal sealed class SettingDefaults(ServerConnection server)
     /// <summary>
     /// Returns the default without a lasting change, except that a custom name is defined afterwards.
     /// </summary>
-    internal const string Query = "SELECT pg_catalog.set_config($1,NULL,true)";
+    internal const string DefaultValueSql = "SELECT pg_catalog.set_config($1,NULL,true)";
 
-    private Dictionary<string, string?>? _queried;
+    private Dictionary<string, string?>? _queriedDefaults;
 
     /// <summary>The defaults of the settings that the server reports.</summary>
     internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
@@ -23,20 +23,20 @@ internal sealed class SettingDefaults(ServerConnection server)
     internal string? this[string name] =>
         SettingNames.AreEqual(name, SettingNames.SessionUser) ? server.GetLoginParameter(name) ?? server.Pool.User.Name
         : !server.Dialect.CanQueryDefaults && SettingNames.AreEqual(name, SettingNames.Role) ? SettingNames.NoRole
-        : Reported[name] ?? _queried?.GetValueOrDefault(name);
+        : Reported[name] ?? _queriedDefaults?.GetValueOrDefault(name);
 
-    /// <summary>The server has not been asked for this default, and may tell.</summary>
-    internal bool NeedsLoad(string name) => _queried?.ContainsKey(name) != true && CanQuery(name);
+    /// <summary>This default has not been queried yet, and can be.</summary>
+    internal bool NeedsLoad(string name) => _queriedDefaults?.ContainsKey(name) != true && CanQuery(name);
 
-    /// <summary>Queries a default on a server that owes nothing and is in no transaction.</summary>
+    /// <summary>Queries a default on a server that has no pending replies and is in no transaction.</summary>
     internal async Task LoadAsync(string name)
     {
         if (!CanQuery(name) || !server.IsUsable)
             return;
 
-        var result = await ServerQuery.QueryAsync(server, Query, name);
+        var result = await ServerQuery.QueryAsync(server, DefaultValueSql, name);
         if (result.Error?.SqlState != SqlState.QueryCanceled)
-            (_queried ??= new(StringComparer.OrdinalIgnoreCase))[name] = result.FirstValue;
+            (_queriedDefaults ??= new(StringComparer.OrdinalIgnoreCase))[name] = result.FirstValue;
     }
 
     /// <summary>

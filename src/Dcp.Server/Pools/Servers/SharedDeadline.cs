@@ -7,6 +7,6 @@ internal sealed class SharedDeadline(TimeProvider clock, TimeSpan timeout)
 
     internal bool IsExpired => clock.GetElapsedTime(_startedAt) >= timeout;
 
-    /// <summary>The limit for the next step. Never zero, which would be none.</summary>
+    /// <summary>The limit for the next step. Never zero, which would mean no limit.</summary>
     internal TimeSpan Remaining => IsExpired ? TimeSpan.FromTicks(1) : timeout - clock.GetElapsedTime(_startedAt);
 }

@@ -20,8 +20,8 @@ internal static class SideConnection
     internal static (TargetState? Host, ServerConnection[] Servers) ChooseHost(Pool pool)
     {
         var servers = pool.Snapshot().Servers.Where(server => server is { TargetState: not null, ProcessId: not 0 });
-        var onHost = servers.GroupBy(server => server.TargetState).MaxBy(group => group.Count());
-        return (onHost?.Key, [.. onHost ?? Enumerable.Empty<ServerConnection>()]);
+        var busiestHostServers = servers.GroupBy(server => server.TargetState).MaxBy(group => group.Count());
+        return (busiestHostServers?.Key, [.. busiestHostServers ?? Enumerable.Empty<ServerConnection>()]);
     }
 
     /// <summary>Connects and logs in. Without a session, the result has the reason.</summary>
@@ -44,8 +44,9 @@ internal static class SideConnection
 
     /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>
     internal static ConnectionLimit? FindReachedLimit(Pool pool) =>
-        Array.Find([pool.Database.ServerLimit, pool.User.ServerLimit, pool.Database.Host?.Total], limit =>
-            limit is { Max: > 0 } && limit.Count >= limit.Max
+        Array.Find(
+            [pool.Database.ServerLimit, pool.User.ServerLimit, pool.Database.SharedHostLimit?.TotalLimit],
+            limit => limit is { Max: > 0 } && limit.Count >= limit.Max
         );
 
     internal static string Describe(CheckResult failure) => failure.Info.Length > 0 ? failure.Info : failure.Code;

@@ -10,7 +10,7 @@ namespace Dcp.Server.Pools;
 internal static class FollowerReads
 {
     /// <summary>In a session with this setting, every transaction reads the past, and none can write.</summary>
-    internal const string Setting = "default_transaction_use_follower_reads";
+    internal const string SettingName = "default_transaction_use_follower_reads";
 
     /// <summary>The age of the data in seconds, which depends on the cluster's settings.</summary>
     private const string AgeSql = "SELECT extract(epoch FROM statement_timestamp() - follower_read_timestamp())";

@@ -17,8 +17,8 @@ internal sealed class PoolReadRouting(Pool pool)
     internal ConnectionLimit PrimaryReadLimit { get; } = new(0);
 
     /// <summary>Counts a request. Called on the reactor with this index.</summary>
-    internal void Record(int reactor, RouteReason reason, int count = 1) =>
-        _counts[(reactor * ReasonCount) + (int)reason] += count;
+    internal void Record(int reactorIndex, RouteReason reason, int count = 1) =>
+        _counts[(reactorIndex * ReasonCount) + (int)reason] += count;
 
     internal long GetCount(RouteReason reason)
     {
@@ -32,7 +32,7 @@ internal sealed class PoolReadRouting(Pool pool)
     internal bool TryAcquirePrimarySlot()
     {
         var size = pool.Size == 0 ? int.MaxValue : pool.Size;
-        var max = pool.Database.Config.Reads.MaxOnPrimary ?? Math.Max(1, size / 2);
+        var max = pool.Database.Config.Reads.MaxServersOnPrimary ?? Math.Max(1, size / 2);
         return max > 0 && PrimaryReadLimit.TryAcquire(max);
     }
 }

@@ -12,10 +12,10 @@ namespace Dcp.Server.Pools;
 internal sealed class ReadStandbys(PoolSet pools, Database parent)
 {
     private readonly ConcurrentDictionary<TargetState, Database> _standbys = new();
-    private readonly ConcurrentDictionary<Pool, PoolReadRouting> _pools = new();
+    private readonly ConcurrentDictionary<Pool, PoolReadRouting> _routingByPool = new();
 
-    /// <summary>In ticks, or negative. Not nullable, because another reactor could see half of a change.</summary>
-    private long _followerAge = -1;
+    /// <summary>Negative if unknown. Not nullable, because another reactor could see half of a change.</summary>
+    private long _followerAgeTicks = -1;
 
     /// <summary>Statements that standbys have rejected.</summary>
     internal RejectedReads RejectedReads { get; } = new();
@@ -24,7 +24,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     /// The age of what follower reads see. Null if it is unknown, or if the database has standbys.
     /// </summary>
     internal TimeSpan? FollowerAge =>
-        Volatile.Read(ref _followerAge) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
+        Volatile.Read(ref _followerAgeTicks) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
 
     /// <summary>
     /// Asks CockroachDB for the age of its follower reads, on a server that is in sync and the caller's.
@@ -33,13 +33,13 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     {
         var age = await FollowerReads.QueryAgeAsync(server);
 
-        // A server that is lost has not said that there are no follower reads.
+        // If the server was lost, the missing result says nothing about follower reads.
         if (server.IsUsable)
-            Volatile.Write(ref _followerAge, age?.Ticks ?? -1);
+            Volatile.Write(ref _followerAgeTicks, age?.Ticks ?? -1);
     }
 
     /// <summary>The statistics of all pools whose clients use standbys, in no order.</summary>
-    internal IEnumerable<PoolReadRouting> Pools => _pools.Values;
+    internal IEnumerable<PoolReadRouting> Routings => _routingByPool.Values;
 
     /// <summary>The databases of the standbys.</summary>
     internal IEnumerable<Database> Databases => _standbys.Values;
@@ -55,15 +55,15 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
 
     internal PoolReadRouting GetOrCreate(Pool pool)
     {
-        if (_pools.TryGetValue(pool, out var existing))
+        if (_routingByPool.TryGetValue(pool, out var existing))
             return existing;
-        foreach (var (other, _) in _pools)
+        foreach (var (other, _) in _routingByPool)
         {
             if (other.IsRemoved)
-                _pools.TryRemove(other, out _);
+                _routingByPool.TryRemove(other, out _);
         }
 
-        return _pools.GetOrAdd(pool, key => new PoolReadRouting(key));
+        return _routingByPool.GetOrAdd(pool, key => new PoolReadRouting(key));
     }
 
     /// <summary>
@@ -76,9 +76,9 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
         var user = pool.User.Name;
         if (parent.FindCachedSecret(user) is { } secret)
             standby.CacheSecret(user, secret);
-        var joined = pools.Join(standby, pool.User);
-        joined.RefreshCredentials(pool.Credentials.Keys);
-        return joined;
+        var standbyPool = pools.Join(standby, pool.User);
+        standbyPool.RefreshCredentials(pool.Credentials.Keys);
+        return standbyPool;
     }
 
     /// <summary>Applies the database's entry to its standbys, after a reload.</summary>
@@ -86,10 +86,10 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     {
         foreach (var (target, standby) in _standbys)
         {
-            var before = standby.Config;
+            var previousConfig = standby.Config;
             standby.Config = CreateConfig(target);
-            HostLimit.Assign(standby, parent.Host);
-            if (standby.Config.CanReuseServersOf(before))
+            HostLimit.Assign(standby, parent.SharedHostLimit);
+            if (standby.Config.CanReuseServersOf(previousConfig))
                 continue;
             foreach (var pool in standby.Pools.All)
                 pool.Reconnect();
@@ -117,7 +117,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
             StateCosts = parent.StateCosts,
             ActivePools = parent.ActivePools,
             ConnectRate = parent.ConnectRate,
-            Host = parent.Host,
+            SharedHostLimit = parent.SharedHostLimit,
         });
     }
 
@@ -127,8 +127,8 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
         return entry with
         {
             Name = $"{entry.Name}@{target.Name}",
-            // It has no guarantee under max_host_connections.
-            IsAuto = true,
+            // This gives the standby no guarantee under max_host_connections.
+            IsAutoCreated = true,
             DbNameAsWritten = entry.DbName,
             ExplicitSessionAttrs = entry.Dialect.HasStandbys ? SessionAttrs.Standby : SessionAttrs.Any,
             Reads = ReadsConfig.None,

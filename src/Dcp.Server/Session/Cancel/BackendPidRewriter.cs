@@ -6,14 +6,14 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The clients that a request is about to end or cancel by their process ids (pg_terminate_backend, pg_cancel_backend).
+/// Rewrites the process ids of clients in calls of pg_terminate_backend and pg_cancel_backend.
 /// The database knows a client only by its server, so dcp puts the server's process id in the request, and no other
 /// client gets that server until the request is answered. A client without a server is given one for this time: the
 /// database decides who may end whom, and if it ends that server, dcp ends the client.
 /// </summary>
 internal sealed class BackendPidRewriter : IAsyncDisposable
 {
-    /// <summary>Time to wait for a free server. The client that asks may have the only one.</summary>
+    /// <summary>Time to wait for a free server. The calling client may hold the only one.</summary>
     private static readonly TimeSpan s_acquireTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Limit of checks of a server that is being reset, and the pause between them.</summary>
@@ -37,24 +37,24 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     internal static async Task<BackendPidRewriter> BeginAsync(ClientSession session)
     {
         BackendPidRewriter rewriter = new(session);
-        var ids = ClientPidScanner.Scan(session.PeekRequest().Input);
+        var scanner = ClientPidScanner.Scan(session.PeekRequest().Input);
         var isChanged = false;
-        foreach (var id in ids.Pids)
+        foreach (var clientPid in scanner.Pids)
         {
             if (
-                session.Host.CancelKeys.Find(id) is not { } client
-                || await rewriter.ReserveServerAsync(client) is not { ProcessId: var server }
+                session.Host.CancelKeys.Find(clientPid) is not { } client
+                || await rewriter.ReserveServerAsync(client) is not { ProcessId: var serverPid }
             )
                 continue;
-            ids.Replace(id, server);
+            scanner.Replace(clientPid, serverPid);
             isChanged = true;
         }
 
         if (!isChanged)
             return rewriter;
-        rewriter._mustCloseUnnamed = ids.IsInUnnamedStatement;
-        session.ConsumeInput(ids.Messages.Length);
-        session.PrependInput(ids.Messages);
+        rewriter._mustCloseUnnamed = scanner.IsInUnnamedStatement;
+        session.ConsumeInput(scanner.Messages.Length);
+        session.PrependInput(scanner.Messages);
         return rewriter;
     }
 
@@ -68,7 +68,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
                 continue;
             }
 
-            // The caller may tell the client at once, so it has to be ended by then.
+            // The target client must be stopped before the caller learns the result.
             TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
             server.Reactor.Post(() =>
                 _ = client.Host.Log.WatchAsync(ReleaseAsync(client, server, released), client.LogName)
@@ -94,7 +94,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         {
             var current = client.Lease.Server is { Connection.IsAlive: true } server ? server : null;
             if (current is not null)
-                current.PendingCancels++;
+                current.PendingCancelCount++;
             completion.SetResult(current);
         });
         var reserved = await completion.Task;
@@ -128,7 +128,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
 
     /// <summary>
     /// Returns the server. If the request has ended it, the client is ended too. The server handles a signal before the
-    /// next query, so that query tells.
+    /// next query, so an empty query reveals whether it was terminated.
     /// </summary>
     private static async Task ReturnBorrowedAsync(ClientSession client, ServerConnection server)
     {
@@ -142,8 +142,8 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     }
 
     /// <summary>
-    /// Releases a server that its client had when the request named it. If the client still has it, it learns of the
-    /// end by itself. On the server's reactor.
+    /// Releases a server that its client had when the request named it. A client that still holds the server notices
+    /// the termination itself. On the server's reactor.
     /// </summary>
     private static async Task ReleaseAsync(ClientSession client, ServerConnection server, TaskCompletionSource released)
     {

@@ -20,7 +20,7 @@ internal sealed class CancelKeys(Func<int> peerId)
     /// <summary>Position of the hop count in a request's secret, whatever the secret's length.</summary>
     internal const int HopCountOffset = sizeof(uint) - 1;
 
-    private const int Length = 8;
+    private const int BaseLength = 8;
 
     /// <summary>The length that makes the whole secret 32 bytes long, as in PostgreSQL 18.</summary>
     private const int LongTailLength = 32 - sizeof(uint);
@@ -31,11 +31,11 @@ internal sealed class CancelKeys(Func<int> peerId)
     /// Gives the session a key, and sends it to the client. The upper half is the process id. Its sign bit is clear, as
     /// drivers expect, and the next bit is set, which distinguishes it from a server's. The lower half is the secret.
     /// </summary>
-    /// <param name="server">The process id of the server that the client keeps for its whole session, which the
+    /// <param name="serverPid">The process id of the server that the client keeps for its whole session, which the
     /// database's own views show; 0 if it has none. Not used with peers, which need these bits.</param>
-    internal void Issue(ClientSession session, int server = 0)
+    internal void Issue(ClientSession session, int serverPid = 0)
     {
-        Span<byte> bytes = stackalloc byte[Length + LongTailLength];
+        Span<byte> bytes = stackalloc byte[BaseLength + LongTailLength];
         var peer = peerId();
         ulong key;
         do
@@ -45,21 +45,21 @@ internal sealed class CancelKeys(Func<int> peerId)
             if (peer > 0)
             {
                 BinaryPrimitives.WriteUInt16LittleEndian(bytes[1..], (ushort)peer);
-                bytes[Length - 1] |= MaxHops;
+                bytes[BaseLength - 1] |= MaxHops;
             }
-            else if (server > 0)
+            else if (serverPid > 0)
             {
-                BinaryPrimitives.WriteInt32BigEndian(bytes, server);
+                BinaryPrimitives.WriteInt32BigEndian(bytes, serverPid);
             }
 
             key = BinaryPrimitives.ReadUInt64BigEndian(bytes);
-            session.CancelKey = new(key, session.Identity.HasLongKey ? bytes[Length..].ToArray() : []);
+            session.CancelKey = new(key, session.Identity.HasLongCancelKey ? bytes[BaseLength..].ToArray() : []);
         } while (!_sessions.TryAdd(key, session));
 
         BackendMessages.WriteBackendKeyData(
             session.Connection,
             BinaryPrimitives.ReadInt32BigEndian(bytes),
-            bytes[sizeof(int)..(Length + session.CancelKey.Tail.Length)]
+            bytes[sizeof(int)..(BaseLength + session.CancelKey.Tail.Length)]
         );
     }
 

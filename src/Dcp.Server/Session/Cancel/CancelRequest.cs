@@ -22,7 +22,7 @@ internal static class CancelRequest
     /// </summary>
     internal static async Task RunAsync(ClientSession session, StartupPacket packet)
     {
-        if (PeerCancelForwarder.Find(session.Host, packet) is { } peer)
+        if (PeerCancelForwarder.FindPeer(session.Host, packet) is { } peer)
         {
             var isAccepted = await session.Host.PeerCancels.ForwardAsync(session, peer, packet);
             session.Finish(isAccepted ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
@@ -30,15 +30,15 @@ internal static class CancelRequest
         }
 
         var secret = packet.CancelKey.ToArray();
-        if (await RunLocalAsync(session.Host, packet.ProcessId, secret) is { } confirmed)
+        if (await RunLocalAsync(session.Host, packet.ProcessId, secret) is { } isConfirmed)
         {
-            session.Finish(confirmed ? CloseReason.CancelSucceeded : CloseReason.CancelTimeout);
+            session.Finish(isConfirmed ? CloseReason.CancelSucceeded : CloseReason.CancelTimeout);
             return;
         }
 
-        var isLocal = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
+        var isForwarded = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
         var isFound =
-            isLocal
+            isForwarded
             || (session.Host.CancelOnOtherNodes is { } cancelRemote && await cancelRemote(packet.ProcessId, secret));
         session.Finish(isFound ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
     }
@@ -73,14 +73,18 @@ internal static class CancelRequest
     /// </summary>
     internal static Task<bool> CancelAsync(SessionHost host, ClientSession target)
     {
-        TaskCompletionSource<bool> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<bool> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         target.Reactor.Post(() =>
-            _ = host.Log.WatchAsync(ForwardAsync(target, host.Settings.CancelWaitTimeout, done), target.LogName)
+            _ = host.Log.WatchAsync(ForwardAsync(target, host.Settings.CancelWaitTimeout, completion), target.LogName)
         );
-        return done.Task;
+        return completion.Task;
     }
 
-    private static async Task ForwardAsync(ClientSession target, TimeSpan timeout, TaskCompletionSource<bool> done)
+    private static async Task ForwardAsync(
+        ClientSession target,
+        TimeSpan timeout,
+        TaskCompletionSource<bool> completion
+    )
     {
         var isConfirmed = false;
         try
@@ -90,13 +94,13 @@ internal static class CancelRequest
         finally
         {
             // The caller waits for this, even after an error.
-            done.SetResult(isConfirmed);
+            completion.SetResult(isConfirmed);
         }
     }
 
     private static async Task<bool> ForwardAsync(ClientSession target, TimeSpan timeout)
     {
-        // The client has sent its request first, but over another connection: after a turn of the loop it is here.
+        // The query was sent before the cancel, on another connection. Yielding once lets the reactor read it.
         if (IsIdle(target))
             await Task.Yield();
         target.CancelCallback?.Invoke();
@@ -112,9 +116,9 @@ internal static class CancelRequest
             target.Signal.Set();
         }
 
-        if (IsIdle(target) || target.Lease.Server is not { PendingCancels: < MaxInFlight } server)
+        if (IsIdle(target) || target.Lease.Server is not { PendingCancelCount: < MaxInFlight } server)
             return true;
-        server.PendingCancels++;
+        server.PendingCancelCount++;
         var outcome = Outcome.Unconfirmed;
         try
         {
@@ -130,10 +134,10 @@ internal static class CancelRequest
         return outcome == Outcome.Confirmed;
     }
 
-    /// <summary>No server runs anything for it, and it waits for none.</summary>
+    /// <summary>The client has no running query, and does not wait for a server.</summary>
     private static bool IsIdle(ClientSession client) =>
         client.State != ClientState.Waiting
-        && client.Lease.Server is null or { Replies.IsBusy: false, DedicatedStartup: null };
+        && client.Lease.Server is null or { Replies.IsBusy: false, DedicatedStartupParameters: null };
 
     /// <summary>
     /// Cancels the query of a server whose client has disconnected. True if the database has confirmed it. On the
@@ -180,10 +184,10 @@ internal static class CancelRequest
 
         if (connection is null)
             return Outcome.NotSent;
-        var confirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, timeout);
+        var isConfirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, timeout);
         if (server.Dialect.ForwardsCancelRequests)
             server.CloseReason ??= CloseReason.CancelPending;
-        return confirmed ? Outcome.Confirmed : Outcome.Unconfirmed;
+        return isConfirmed ? Outcome.Confirmed : Outcome.Unconfirmed;
     }
 
     /// <summary>Sends a request over a new connection. True if the other end has confirmed it, by closing.</summary>
@@ -205,8 +209,8 @@ internal static class CancelRequest
             connection.Consume(connection.Input.Length);
         }
 
-        var confirmed = connection.InputEnded;
+        var isConfirmed = connection.InputEnded;
         connection.Close();
-        return confirmed;
+        return isConfirmed;
     }
 }

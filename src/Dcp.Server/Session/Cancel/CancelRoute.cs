@@ -23,8 +23,8 @@ internal static class CancelRoute
         var serverHost = (server.Target!, server.EndPoint!);
         if (!server.Dialect.ForwardsCancelRequests)
             return [serverHost];
-        var isOpen = server.TargetState is { IsAvailable: true };
-        List<(Target, EndPoint)> route = isOpen ? [serverHost] : [];
+        var isServerHostAvailable = server.TargetState is { IsAvailable: true };
+        List<(Target, EndPoint)> route = isServerHostAvailable ? [serverHost] : [];
         foreach (
             var targetState in server
                 .Pool.Set.GetTargets(server.Pool.Database)
@@ -35,7 +35,7 @@ internal static class CancelRoute
                 route.Add((targetState.Entry.Target, endPoint));
         }
 
-        if (!isOpen)
+        if (!isServerHostAvailable)
             route.Add(serverHost);
         return route;
     }

@@ -7,13 +7,13 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The places in a request that may contain the process id that a client was given at its login. These ids have bit 30
-/// set, which no process of a database has. So they have ten decimal digits, and the id of a server fits in their
-/// place. Bytes as on the wire.
+/// Finds the positions in a request that may contain the process id that a client was given at its login. These ids
+/// have bit 30 set, which no process of a database has. So they have ten decimal digits, and the id of a server fits in
+/// their place. Bytes as on the wire.
 /// </summary>
 internal sealed class ClientPidScanner
 {
-    private const int Digits = 10;
+    private const int PidDigits = 10;
 
     private readonly byte[] _messages;
     private readonly List<(int At, int Length, int Id)> _matches = [];
@@ -63,7 +63,7 @@ internal sealed class ClientPidScanner
                     BinaryPrimitives.WriteInt64BigEndian(span, serverPid);
                     break;
                 default:
-                    Encoding.ASCII.GetBytes(serverPid.ToString(CultureInfo.InvariantCulture).PadLeft(Digits), span);
+                    Encoding.ASCII.GetBytes(serverPid.ToString(CultureInfo.InvariantCulture).PadLeft(PidDigits), span);
                     break;
             }
         }
@@ -79,9 +79,9 @@ internal sealed class ClientPidScanner
                 break;
             case FrontendCode.Parse when hasExecute && body is [0, ..]:
                 // A statement with a name, or one that runs later, could name a server that another client has by then.
-                var before = _matches.Count;
+                var previousCount = _matches.Count;
                 ScanText(end - body.Length, end);
-                IsInUnnamedStatement |= _matches.Count > before;
+                IsInUnnamedStatement |= _matches.Count > previousCount;
                 break;
             case FrontendCode.Bind when BindMessage.TryParse(body, out var bind):
                 ScanParameters(bind.Parameters, bind.ParameterFormats);
@@ -95,16 +95,16 @@ internal sealed class ClientPidScanner
         {
             if (!IsWordByte(_messages[offset]))
                 continue;
-            var from = offset;
+            var wordStart = offset;
             while (offset < end && IsWordByte(_messages[offset]))
                 offset++;
             if (
-                offset - from == Digits
-                && Utf8Parser.TryParse(_messages.AsSpan(from, Digits), out long id, out var read)
-                && read == Digits
+                offset - wordStart == PidDigits
+                && Utf8Parser.TryParse(_messages.AsSpan(wordStart, PidDigits), out long id, out var bytesRead)
+                && bytesRead == PidDigits
                 && IsClientPid(id)
             )
-                _matches.Add((from, Digits, (int)id));
+                _matches.Add((wordStart, PidDigits, (int)id));
         }
     }
 

@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class PeerCancelForwarder
 {
-    private readonly ConcurrentDictionary<int, int> _inFlight = new();
+    private readonly ConcurrentDictionary<int, int> _inFlightByPeer = new();
 
     /// <summary>
     /// Limits of simultaneous requests to each peer. A reload that changes the limit creates new entries.
@@ -19,13 +19,15 @@ internal sealed class PeerCancelForwarder
     private readonly ConcurrentDictionary<(int Peer, int Size), SemaphoreSlim> _slots = new();
 
     /// <summary>The number of requests that are being passed on to a peer.</summary>
-    internal int GetInFlightCount(int peer) => _inFlight.GetValueOrDefault(peer);
+    internal int GetInFlightCount(int peerId) => _inFlightByPeer.GetValueOrDefault(peerId);
 
     /// <summary>The peer that the request belongs to; null if that is this process or unknown.</summary>
-    internal static PeerConfig? Find(SessionHost host, StartupPacket packet)
+    internal static PeerConfig? FindPeer(SessionHost host, StartupPacket packet)
     {
-        var peer = host.CancelKeys.GetPeerId(packet.ProcessId);
-        return peer == 0 || peer == host.Settings.PeerId ? null : host.Registry.Config.Peers.GetValueOrDefault(peer);
+        var peerId = host.CancelKeys.GetPeerId(packet.ProcessId);
+        return peerId == 0 || peerId == host.Settings.PeerId
+            ? null
+            : host.Registry.Config.Peers.GetValueOrDefault(peerId);
     }
 
     /// <summary>
@@ -41,14 +43,14 @@ internal sealed class PeerCancelForwarder
         var slots = size > 0 ? _slots.GetOrAdd((peer.Id, size), static key => new SemaphoreSlim(key.Size)) : null;
         if (slots is not null)
             await slots.WaitAsync();
-        _inFlight.AddOrUpdate(peer.Id, 1, (_, count) => count + 1);
+        _inFlightByPeer.AddOrUpdate(peer.Id, 1, (_, count) => count + 1);
         try
         {
             return await SendAsync(session, peer, packet.ProcessId, secret);
         }
         finally
         {
-            _inFlight.AddOrUpdate(peer.Id, 0, (_, count) => count - 1);
+            _inFlightByPeer.AddOrUpdate(peer.Id, 0, (_, count) => count - 1);
             slots?.Release();
         }
     }
@@ -56,12 +58,12 @@ internal sealed class PeerCancelForwarder
     private static async Task<bool> SendAsync(ClientSession session, PeerConfig peer, int processId, byte[] secret)
     {
         var settings = session.Host.Settings;
-        var limit = settings.CancelWaitTimeout > TimeSpan.Zero ? settings.CancelWaitTimeout : settings.ConnectTimeout;
+        var timeout = settings.CancelWaitTimeout > TimeSpan.Zero ? settings.CancelWaitTimeout : settings.ConnectTimeout;
         foreach (var endPoint in await session.Host.Pools.Resolver.ResolveAsync(peer.Target))
         {
-            var result = await session.Reactor.ConnectAsync(endPoint, SocketOptions.From(settings), limit);
+            var result = await session.Reactor.ConnectAsync(endPoint, SocketOptions.From(settings), timeout);
             if (result.Connection is { } connection)
-                return await CancelRequest.SendAsync(connection, processId, secret, limit);
+                return await CancelRequest.SendAsync(connection, processId, secret, timeout);
         }
 
         return false;

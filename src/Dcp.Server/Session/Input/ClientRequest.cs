@@ -90,12 +90,13 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>The name of the statement that a single statement binds.</summary>
     internal ReadOnlySpan<byte> StatementName => _nameLength == 0 ? default : BindBody.Slice(1, _nameLength);
 
-    private static ReadOnlySpan<byte> Describe => [(byte)FrontendCode.Describe, 0, 0, 0, 6, (byte)ObjectKind.Portal, 0];
+    private static ReadOnlySpan<byte> DescribeBytes =>
+        [(byte)FrontendCode.Describe, 0, 0, 0, 6, (byte)ObjectKind.Portal, 0];
 
     /// <summary>Execute without its row limit, which takes four more bytes.</summary>
-    private static ReadOnlySpan<byte> Execute => [(byte)FrontendCode.Execute, 0, 0, 0, 9, 0];
+    private static ReadOnlySpan<byte> ExecutePrefix => [(byte)FrontendCode.Execute, 0, 0, 0, 9, 0];
 
-    private static ReadOnlySpan<byte> Sync => [(byte)FrontendCode.Sync, 0, 0, 0, 4];
+    private static ReadOnlySpan<byte> SyncBytes => [(byte)FrontendCode.Sync, 0, 0, 0, 4];
 
     /// <summary>A message of this type can begin a request.</summary>
     internal static bool CanBeginWith(byte type) =>
@@ -127,7 +128,7 @@ internal sealed class ClientRequest(ClientSession session)
         return !messages.Remaining.IsEmpty && StatementHeader.IsIncomplete(messages.Remaining, maxLength);
     }
 
-    /// <summary>Parses the input, unless that has happened.</summary>
+    /// <summary>Parses the input, unless the last result is still valid.</summary>
     internal void Refresh()
     {
         var input = session.ToServer.IsBetweenMessages ? session.Connection.Input : default;
@@ -145,7 +146,7 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
     internal void Invalidate() => (_inputLength, _schema) = (-1, null);
 
-    /// <summary>The analysis of any text of the request. That of the first one is known.</summary>
+    /// <summary>Analyzes any SQL text of the request. The analysis of the first text is cached.</summary>
     internal SqlAnalysis Analyze(ReadOnlySpan<byte> sql) => sql.Overlaps(Sql) ? _analysis : session.Analyze(sql);
 
     /// <summary>The number of requests that have begun; null if the input ends within a message.</summary>
@@ -156,13 +157,13 @@ internal sealed class ClientRequest(ClientSession session)
         while (messages.TryRead(out var type, out _))
         {
             count += isMidRequest ? 0 : 1;
-            isMidRequest = !IsLast(type);
+            isMidRequest = !EndsRequest(type);
         }
 
         return messages.Remaining.IsEmpty && session.ToServer.IsBetweenMessages ? count : null;
     }
 
-    private static bool IsLast(FrontendCode type) =>
+    private static bool EndsRequest(FrontendCode type) =>
         type is FrontendCode.Query or FrontendCode.Sync or FrontendCode.FunctionCall;
 
     private void Parse(ReadOnlySpan<byte> input)
@@ -208,30 +209,30 @@ internal sealed class ClientRequest(ClientSession session)
     }
 
     private SqlAnalysis AnalyzeBound(ReadOnlySpan<byte> bind) =>
-        !StatementHeader.TryRead(FrontendCode.Bind, bind, out var head) ? default
-        : session.TrackedStatements is { } statements ? statements.GetAnalysis(head.Name)
-        : session.UntrackedStatements?.Find(head.Name) ?? default;
+        !StatementHeader.TryRead(FrontendCode.Bind, bind, out var header) ? default
+        : session.TrackedStatements is { } statements ? statements.GetAnalysis(header.Name)
+        : session.UntrackedStatements?.Find(header.Name) ?? default;
 
-    /// <param name="messages">Stands after the first message.</param>
-    private bool TryParseSingleStatement(ReadOnlySpan<byte> first, MessageCursor messages, int maxLength)
+    /// <param name="messages">A cursor positioned after the first message.</param>
+    private bool TryParseSingleStatement(ReadOnlySpan<byte> firstBody, MessageCursor messages, int maxLength)
     {
-        var (type, isParsed) = (Type, Type == FrontendCode.Parse);
-        var bind = first;
-        if (isParsed && (first is not [0, _, ..] || !messages.TryRead(out type, out bind)))
+        var (type, startsWithParse) = (Type, Type == FrontendCode.Parse);
+        var bind = firstBody;
+        if (startsWithParse && (firstBody is not [0, _, ..] || !messages.TryRead(out type, out bind)))
             return false;
         if (type != FrontendCode.Bind || bind is not [0, .. var afterPortal] || bind.Length > maxLength - 4)
             return false;
 
         (_bindLength, _nameLength) = (bind.Length, afterPortal.IndexOf((byte)0));
         var rest = messages.Remaining;
-        HasDescribe = rest.StartsWith(Describe);
-        rest = HasDescribe ? rest[Describe.Length..] : rest;
-        var syncOffset = Execute.Length + sizeof(int);
-        _length = _inputLength - rest.Length + syncOffset + Sync.Length;
-        return (isParsed ? _nameLength == 0 : _nameLength >= 0)
+        HasDescribe = rest.StartsWith(DescribeBytes);
+        rest = HasDescribe ? rest[DescribeBytes.Length..] : rest;
+        var syncOffset = ExecutePrefix.Length + sizeof(int);
+        _length = _inputLength - rest.Length + syncOffset + SyncBytes.Length;
+        return (startsWithParse ? _nameLength == 0 : _nameLength >= 0)
             && rest.Length >= syncOffset
-            && rest.StartsWith(Execute)
-            && rest[syncOffset..].StartsWith(Sync);
+            && rest.StartsWith(ExecutePrefix)
+            && rest[syncOffset..].StartsWith(SyncBytes);
     }
 
     private int MeasureBatch()
@@ -239,7 +240,7 @@ internal sealed class ClientRequest(ClientSession session)
         var messages = Messages;
         while (messages.TryRead(out var type, out _))
         {
-            if (IsLast(type))
+            if (EndsRequest(type))
                 return _inputLength - messages.Remaining.Length;
             if (type is not (FrontendCode.Execute or FrontendCode.Flush) && !StatementHeader.AppliesTo((byte)type))
                 break;

@@ -22,10 +22,10 @@ internal sealed class RejectedRequest : ResponseRewriter
         _expectedSqlState = expectedSqlState;
     }
 
-    private static ReadOnlySpan<byte> Name => "PGBOUNCER_refused"u8;
+    private static ReadOnlySpan<byte> FailingStatementName => "PGBOUNCER_refused"u8;
 
     /// <summary>A statement that fails on the server, and shows the reason in its log.</summary>
-    private static ReadOnlySpan<byte> Sql => "/* refused by the pooler: transaction_state = refuse */ refused"u8;
+    private static ReadOnlySpan<byte> FailingSql => "/* refused by the pooler: transaction_state = refuse */ refused"u8;
 
     /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
     internal static ErrorFields? GetError(
@@ -40,13 +40,13 @@ internal sealed class RejectedRequest : ResponseRewriter
 
     internal static void SendQuery(ServerConnection server, ErrorFields rejection)
     {
-        FrontendMessages.WriteQuery(server.Connection!, Sql);
+        FrontendMessages.WriteQuery(server.Connection!, FailingSql);
         RecordSent(server, Request.Query, new RejectedRequest(rejection, SqlState.SyntaxError));
     }
 
     internal static void SendParse(ServerConnection server, ErrorFields rejection)
     {
-        FrontendMessages.WriteParse(server.Connection!, Name, [.. Sql, 0, 0, 0]);
+        FrontendMessages.WriteParse(server.Connection!, FailingStatementName, [.. FailingSql, 0, 0, 0]);
         RecordSent(server, Request.Parse, new RejectedRequest(rejection, SqlState.SyntaxError));
     }
 
@@ -80,12 +80,12 @@ internal sealed class RejectedRequest : ResponseRewriter
     {
         if (
             session.SqlPrepared.Count == 0
-            || analysis.StatementReferences is not [{ IsPrepare: false, Name: var bytes }]
+            || analysis.StatementReferences is not [{ IsPrepare: false, Name: var nameBytes }]
             || server.Replies.Status == TransactionStatus.Failed
         )
             return null;
 
-        var name = Encoding.UTF8.GetString(bytes);
+        var name = Encoding.UTF8.GetString(nameBytes);
         var isMissing =
             server.SqlPrepared.Find(name) is null
             && ((session.StateTracker?.PendingEffects ?? 0) & StateEffects.Prepares) == 0;

@@ -11,15 +11,15 @@ internal static class RequestSql
     /// <param name="body">If it is incomplete, so is the text.</param>
     internal static ReadOnlySpan<byte> Get(ClientSession session, FrontendCode type, ReadOnlySpan<byte> body) =>
         type == FrontendCode.Query ? body
-        : !StatementHeader.TryRead(type, body, out var head) ? default
-        : type == FrontendCode.Parse ? body[head.NameEnd..]
-        : GetPrepared(session, head);
+        : !StatementHeader.TryRead(type, body, out var header) ? default
+        : type == FrontendCode.Parse ? body[header.NameEnd..]
+        : GetPrepared(session, header);
 
-    private static ReadOnlySpan<byte> GetPrepared(ClientSession session, scoped in StatementHeader head) =>
-        head.IsPortal || session.TrackedStatements is not { ClientStatements: var clientStatements } ? default
-        : head.Name.IsEmpty
-            ? clientStatements.HasUnnamedBody ? clientStatements.Unnamed
+    private static ReadOnlySpan<byte> GetPrepared(ClientSession session, scoped in StatementHeader header) =>
+        header.IsPortal || session.TrackedStatements is not { ClientStatements: var clientStatements } ? default
+        : header.Name.IsEmpty
+            ? clientStatements.HasUnnamedBody ? clientStatements.UnnamedBody
                 : default
-        : clientStatements.Find(head.Name) is { } clientStatement ? clientStatement.Statement.Body
+        : clientStatements.Find(header.Name) is { } clientStatement ? clientStatement.Statement.Body
         : default;
 }

@@ -31,13 +31,13 @@ internal readonly ref struct StatementHeader
     internal static bool AppliesTo(byte type) =>
         (FrontendCode)type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe or FrontendCode.Close;
 
-    /// <summary>Messages of this type have their effect in their body.</summary>
+    /// <summary>The effect of a message of this type depends on its whole body.</summary>
     internal static bool NeedsBody(byte type) =>
         (FrontendCode)type is FrontendCode.Query or FrontendCode.Parse or FrontendCode.FunctionCall;
 
     /// <summary>
-    /// The input ends within a request that it can hold whole. That waits for its rest, so that its effect does not
-    /// depend on how its bytes arrive.
+    /// The input ends within a message that fits in the buffer. dcp waits for the rest, so that the message's effect
+    /// does not depend on how its bytes arrive.
     /// </summary>
     /// <param name="maxLength">The limit of a message. A longer one is refused at once.</param>
     internal static bool IsIncomplete(ReadOnlySpan<byte> input, int maxLength)
@@ -54,9 +54,9 @@ internal readonly ref struct StatementHeader
     /// <summary>
     /// Reads the names from the part of the body that has arrived. False if there are none, or not enough has arrived.
     /// </summary>
-    internal static bool TryRead(FrontendCode type, ReadOnlySpan<byte> body, out StatementHeader head)
+    internal static bool TryRead(FrontendCode type, ReadOnlySpan<byte> body, out StatementHeader header)
     {
-        head = default;
+        header = default;
         var start = 0;
         if (type == FrontendCode.Bind)
         {
@@ -74,7 +74,7 @@ internal readonly ref struct StatementHeader
         var length = FindNameEnd(body[start..]);
         if (length < 0)
             return false;
-        head = new StatementHeader
+        header = new StatementHeader
         {
             Name = body.Slice(start, length),
             NameStart = start,

@@ -2,7 +2,7 @@ using Dcp.Server.Pools;
 
 namespace Dcp.Server.Session;
 
-/// <summary>Reports requests that clients give up to their pool. On the session's reactor.</summary>
+/// <summary>Reports abandoned requests to the client's pool. On the session's reactor.</summary>
 internal static class AbandonmentTracker
 {
     /// <summary>Records a client that disconnects or cancels.</summary>
@@ -12,9 +12,11 @@ internal static class AbandonmentTracker
         if (!MayIndicateOverload(session))
             return;
         if (session.State == ClientState.Waiting)
-            session.ServerPool.WithLock(state => state.Overload.OnLeftQueue(waiter, now));
+            session.ServerPool.WithLock(scheduler => scheduler.Overload.OnLeftQueue(waiter, now));
         else if (lease is { IsInTransaction: true, Server: { } server })
-            server.Pool.WithLock(state => state.Overload.OnAbandoned(waiter, server, state.InUseCount, now));
+            server.Pool.WithLock(scheduler =>
+                scheduler.Overload.OnAbandoned(waiter, server, scheduler.InUseCount, now)
+            );
     }
 
     /// <summary>Records a request that is refused after queue_timeout.</summary>
@@ -22,7 +24,7 @@ internal static class AbandonmentTracker
     {
         var (waiter, now) = (session.Waiter, session.Reactor.Now);
         if (MayIndicateOverload(session))
-            session.ServerPool.WithLock(state => state.Overload.OnRejected(waiter, state.InUseCount, now));
+            session.ServerPool.WithLock(scheduler => scheduler.Overload.OnRejected(waiter, scheduler.InUseCount, now));
     }
 
     private static bool MayIndicateOverload(ClientSession session) =>

@@ -44,7 +44,7 @@ internal static class ClientLifetimeLimit
         if (now < dueAt || !CanDisconnect(session, database))
             return;
         if (
-            session.Reactor.Elapsed(session.ActiveSince, now) >= s_minIdleTime
+            session.Reactor.Elapsed(session.ActivityStartedAt, now) >= s_minIdleTime
             || session.Reactor.Elapsed(dueAt, now) >= s_gracePeriod
         )
             session.Stop(stop);

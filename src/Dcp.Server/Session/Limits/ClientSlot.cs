@@ -12,10 +12,10 @@ internal sealed class ClientSlot
     private readonly ConnectionLimit _databaseLimit;
     private readonly ConnectionLimit _userLimit;
 
-    private ClientSlot(ConnectionLimit database, ConnectionLimit user)
+    private ClientSlot(ConnectionLimit databaseLimit, ConnectionLimit userLimit)
     {
-        _databaseLimit = database;
-        _userLimit = user;
+        _databaseLimit = databaseLimit;
+        _userLimit = userLimit;
     }
 
     /// <summary>
@@ -24,21 +24,21 @@ internal sealed class ClientSlot
     /// <param name="isExempt">Administrators count, but are accepted whatever the limits are.</param>
     internal static bool TryAcquire(
         ClientSession session,
-        ConnectionLimit database,
-        PoolerSettings limits,
+        ConnectionLimit databaseLimit,
+        PoolerSettings settings,
         bool isExempt
     )
     {
-        var user = session.Host.Registry.GetClientLimit(session.UserName);
-        if (!database.TryAcquire(isExempt ? 0 : limits.MaxDbClientConnections))
+        var userLimit = session.Host.Registry.GetClientLimit(session.UserName);
+        if (!databaseLimit.TryAcquire(isExempt ? 0 : settings.MaxDbClientConnections))
             return Reject(session, "max_db_client_connections");
-        if (!user.TryAcquire(isExempt ? 0 : limits.MaxUserClientConnections))
+        if (!userLimit.TryAcquire(isExempt ? 0 : settings.MaxUserClientConnections))
         {
-            database.Release();
+            databaseLimit.Release();
             return Reject(session, "max_user_client_connections");
         }
 
-        session.Slot = new ClientSlot(database, user);
+        session.Slot = new ClientSlot(databaseLimit, userLimit);
         return true;
     }
 
@@ -48,6 +48,6 @@ internal sealed class ClientSlot
         _databaseLimit.Release();
     }
 
-    private static bool Reject(ClientSession session, string limit) =>
-        session.Fail(SqlState.TooManyConnections, $"client connections exceeded ({limit})");
+    private static bool Reject(ClientSession session, string settingName) =>
+        session.Fail(SqlState.TooManyConnections, $"client connections exceeded ({settingName})");
 }

@@ -26,8 +26,8 @@ internal enum Activity : byte
 }
 
 /// <summary>
-/// The time limits of clients. Settings are read when the heartbeat asks, so a changed one also applies to activities
-/// that have already begun, from their beginning.
+/// The time limits of clients. Settings are read at each heartbeat, so a changed timeout also applies to running
+/// activities, measured from their start.
 /// </summary>
 internal static class ClientTimeouts
 {
@@ -36,7 +36,7 @@ internal static class ClientTimeouts
     {
         var globalSettings = session.Host.Settings;
         var settings = session.Settings ?? globalSettings;
-        var since = session.ActiveSince;
+        var since = session.ActivityStartedAt;
         switch (session.Activity)
         {
             case Activity.Login:
@@ -87,8 +87,8 @@ internal static class ClientTimeouts
             || !session.Identity.StartupParameters.Contains(new("application_name", "psql"))
         )
             return null;
-        if (pool.Database.Outage.HostErrorsIfNeverReached is { } hosts)
-            return Outage.CreateError(pool.Database.Name, hosts);
+        if (pool.Database.Outage.HostErrorsIfNeverReached is { } hostErrors)
+            return Outage.CreateError(pool.Database.Name, hostErrors);
         return pool is { LoginParameters.Count: 0, LoginFailure: { IsTransient: true } failure } ? failure : null;
     }
 }

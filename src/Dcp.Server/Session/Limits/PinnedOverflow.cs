@@ -44,16 +44,16 @@ internal sealed class PinnedOverflow(SessionHost host)
     {
         if (!_adjustTask.IsCompleted || host.IsSuspended)
             return;
-        List<Pool>? busy = null;
+        List<Pool>? busyPools = null;
         var pools = host.Pools.All;
         for (var i = 0; i < pools.Count; i++)
         {
-            if ((IsEnabled(pools[i]) && pools[i].HasWaiters) || pools[i].Constraints.Overflow > 0)
-                (busy ??= []).Add(pools[i]);
+            if ((IsEnabled(pools[i]) && pools[i].HasWaiters) || pools[i].Constraints.OverflowCount > 0)
+                (busyPools ??= []).Add(pools[i]);
         }
 
-        if (busy is not null || _leases.Count + _retryAt.Count > 0)
-            _adjustTask = host.Log.WatchAsync(AdjustAsync(busy ?? []), "pinned_overflow");
+        if (busyPools is not null || _leases.Count + _retryAt.Count > 0)
+            _adjustTask = host.Log.WatchAsync(AdjustAsync(busyPools ?? []), "pinned_overflow");
     }
 
     private static bool IsEnabled(Pool pool) =>
@@ -69,13 +69,13 @@ internal sealed class PinnedOverflow(SessionHost host)
 
         var previousLeases = _leases;
         _leases = [.. pools.SelectMany(pool => pool.Snapshot().Servers).Select(server => (server, server.RequestedAt))];
-        var held = _leases.Intersect(previousLeases).Select(lease => lease.Server).ToHashSet();
+        var heldServers = _leases.Intersect(previousLeases).Select(lease => lease.Server).ToHashSet();
         // A pool that is only busy does not pay for a check of every session.
-        if (held.Count > 0)
-            held.IntersectWith((await host.CollectAsync(GetPinnedServer)).OfType<ServerConnection>());
+        if (heldServers.Count > 0)
+            heldServers.IntersectWith((await host.CollectAsync(GetPinnedServer)).OfType<ServerConnection>());
 
         // One at a time, so that each pool's query counts the connections of those before it.
-        var pinned = held.ToLookup(server => server.Pool);
+        var pinned = heldServers.ToLookup(server => server.Pool);
         foreach (var pool in pools)
             await AdjustAsync(pool, IsEnabled(pool) ? pinned[pool].Count() : 0);
     }
@@ -83,18 +83,21 @@ internal sealed class PinnedOverflow(SessionHost host)
     private async Task AdjustAsync(Pool pool, int pinned)
     {
         // Permission for servers that were not opened lapses, because the database may have filled up since.
-        var (before, open) = (pool.Constraints.Overflow, pool.WithLock(static state => state.Servers.Count()));
-        var overflow = Math.Clamp(open - pool.Size, 0, Math.Min(before, pinned));
-        if (pinned > overflow && open >= pool.Size + overflow && pool.HasWaiters)
-            overflow += await RequestAsync(pool, pinned - overflow, isFirst: before == 0);
-        if (overflow == before)
+        var (previousOverflow, openCount) = (
+            pool.Constraints.OverflowCount,
+            pool.WithLock(static scheduler => scheduler.Servers.Count())
+        );
+        var overflow = Math.Clamp(openCount - pool.Size, 0, Math.Min(previousOverflow, pinned));
+        if (pinned > overflow && openCount >= pool.Size + overflow && pool.HasWaiters)
+            overflow += await RequestHeadroomAsync(pool, pinned - overflow, isFirst: previousOverflow == 0);
+        if (overflow == previousOverflow)
             return;
-        pool.Constraints.Overflow = overflow;
+        pool.Constraints.OverflowCount = overflow;
         pool.OnHeartbeat();
     }
 
     /// <summary>Returns how many of the wanted servers the database has room for.</summary>
-    private async Task<int> RequestAsync(Pool pool, int requested, bool isFirst)
+    private async Task<int> RequestHeadroomAsync(Pool pool, int requestedCount, bool isFirst)
     {
         var wasDenied = _retryAt.TryGetValue(pool, out var retryAt);
         if (wasDenied && _reactor.Now < retryAt)
@@ -105,7 +108,7 @@ internal sealed class PinnedOverflow(SessionHost host)
             _retryAt.Remove(pool);
             if (isFirst)
                 Log(pool, "opening server connections beyond the pool size");
-            return Math.Min(requested, headroom);
+            return Math.Min(requestedCount, headroom);
         }
 
         _retryAt[pool] = _reactor.Now + _reactor.ToTicks(s_retryDelay);
@@ -116,15 +119,15 @@ internal sealed class PinnedOverflow(SessionHost host)
 
     private void Log(Pool pool, string action) =>
         host.Log.Warn(
-            Printable.Sanitize($"{pool.Name()}: pinned clients keep others waiting, {action} (pinned_overflow)")
+            Printable.Sanitize($"{pool.GetName()}: pinned clients keep others waiting, {action} (pinned_overflow)")
         );
 
     /// <summary>The result of <see cref="HeadroomQuery"/>, and the reason in case it is not positive.</summary>
     private static async Task<(int Headroom, string? DenialReason)> QueryHeadroomAsync(Pool pool)
     {
         var (target, servers) = SideConnection.ChooseHost(pool);
-        if (servers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } other)
-            return (0, $"this is not supported on {other.Dialect.Name}");
+        if (servers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } unsupported)
+            return (0, $"this is not supported on {unsupported.Dialect.Name}");
         var (session, connectError) = await SideConnection.OpenAsync(pool, target);
         if (session is null)
             return (0, SideConnection.Describe(connectError!));

@@ -19,7 +19,8 @@ internal static class PinnedPause
     /// <summary>The client is pinned in transaction or statement pooling, and is between two transactions.</summary>
     internal static bool IsIdlePinned(ClientSession session) =>
         session is { Activity: Activity.Idle or Activity.Queue, StateTracker.IsPinned: true }
-        && session.Lease is { IsIntercepting: false, Server: { Replies.IsInSync: true, DedicatedStartup: null } }
+        && session.Lease
+            is { IsIntercepting: false, Server: { Replies.IsInSync: true, DedicatedStartupParameters: null } }
         && session.ToServer.IsBetweenMessages;
 
     /// <summary>The error for a pinned client that must lose its server, so that no lock vanishes silently.</summary>
@@ -62,7 +63,7 @@ internal static class PinnedPause
             session.BeginActivity(Activity.Queue);
         return server.IsParked =
             session.Activity == Activity.Idle
-            || session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now) < s_maxHoldTime
+            || session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now) < s_maxHoldTime
             || !server.Pool.Database.AllPools.Any(pool =>
                 pool.Snapshot().Servers.Any(other => other != server && !other.IsParked)
             );

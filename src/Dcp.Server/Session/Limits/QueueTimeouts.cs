@@ -3,13 +3,13 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>The limited time of a client that waits for a server.</summary>
+/// <summary>Applies the timeouts of a client that waits for a server.</summary>
 internal static class QueueTimeouts
 {
     private const string AdvisoryLockHint =
         "Increase the pool size, or give the clients that use the lock their own entry in [databases].";
 
-    /// <summary>Begins the time.</summary>
+    /// <summary>Starts timing the wait.</summary>
     internal static void Begin(ClientSession session)
     {
         session.BeginActivity(Activity.Queue);
@@ -24,7 +24,7 @@ internal static class QueueTimeouts
     {
         if (session.Settings is not { } settings)
             return;
-        var waited = session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now);
+        var waited = session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now);
         var (waiter, disconnectTimeout, rejectTimeout) = (
             session.Waiter,
             ClientTimeouts.GetQueueTimeout(settings).Timeout,
@@ -63,7 +63,7 @@ internal static class QueueTimeouts
         )
             name = name[..end];
         var isBackground = session.Settings?.QualityOfService == QualityOfService.Background;
-        session.ServerPool.WithLock(state => state.Overload.SetApplication(session.Waiter, name, isBackground));
+        session.ServerPool.WithLock(scheduler => scheduler.Overload.SetApplication(session.Waiter, name, isBackground));
     }
 
     private static bool EndsBeforeHeartbeat(TimeSpan time) =>
@@ -81,7 +81,7 @@ internal static class QueueTimeouts
         });
 
     /// <summary>
-    /// Adds the explanation to the error at its end, if there is one: clients that wait for an advisory lock have
+    /// Adds the cause to the timeout error, if it is known: clients that wait for an advisory lock have
     /// filled the pool, which is also logged, or the database refuses dcp's logins.
     /// </summary>
     internal static StopRequest AddErrorDetail(ClientSession session, StopRequest stop)

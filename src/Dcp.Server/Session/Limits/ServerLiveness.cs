@@ -49,7 +49,7 @@ internal static class ServerLiveness
     /// <summary>The host has not acknowledged a request. One that is only busy still does.</summary>
     private static bool IsHostDead(ClientSession session, ServerConnection server) =>
         ServerKeepAlive.GetOwnTimeout(server.Pool, server.EndPoint) is { Ticks: > 0 } timeout
-        && session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now) >= timeout
+        && session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now) >= timeout
         && server.Connection!.GetTcpStatus() is { Retransmits: >= MinRetransmits } status
         && status.SinceAck >= timeout;
 }

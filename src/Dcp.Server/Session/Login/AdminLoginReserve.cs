@@ -14,7 +14,7 @@ internal sealed class AdminLoginReserve
     /// <summary>Limit of clients beyond max_client_conn that may log in as administrators at the same time.</summary>
     internal const int MaxPendingLogins = 10;
 
-    private static readonly StopRequest s_evicted = StopRequest.Fatal(
+    private static readonly StopRequest s_evictionStop = StopRequest.Fatal(
         SqlState.TooManyConnections,
         "no more connections allowed (max_client_conn)"
     );
@@ -43,7 +43,7 @@ internal sealed class AdminLoginReserve
             }
         }
 
-        oldest?.Stop(s_evicted);
+        oldest?.Stop(s_evictionStop);
     }
 
     /// <summary>The client's login has succeeded or failed.</summary>

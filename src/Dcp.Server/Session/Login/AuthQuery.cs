@@ -34,9 +34,9 @@ internal static class AuthQuery
         // An administrator has to be able to log in, as only RESUME ends the pause.
         if (
             (authDatabase.IsPaused || session.Host.Pools.IsAllPaused)
-            && session.Host.AdminReserve.FindSecret(session) is { } known
+            && session.Host.AdminReserve.FindSecret(session) is { } cachedSecret
         )
-            return known;
+            return cachedSecret;
         var query = entry?.AuthQuery ?? registry.Settings.AuthQuery;
         var result = await QueryPoolAsync(
             session,
@@ -45,7 +45,7 @@ internal static class AuthQuery
         );
         if (result is null || session.TryFinish())
             return null;
-        if (result.Name is null)
+        if (result.UserName is null)
         {
             session.Host.Log.NoSuchUser(session.LogName, session.UserName);
             return UserSecret.UnknownUser;
@@ -53,13 +53,13 @@ internal static class AuthQuery
 
         if (result.Secret.Kind != SecretKind.NoPassword)
             session.Host.LastSecretWasScram = result.Secret.Kind == SecretKind.Scram;
-        session.Identity = session.Identity with { User = result.Name, Password = result.Secret };
+        session.Identity = session.Identity with { User = result.UserName, Password = result.Secret };
         return result.Secret;
     }
 
     /// <summary>
     /// Most users have SCRAM secrets. With auth_type = md5 the login method depends on the user's secret, so an unknown
-    /// user is asked for the same as most others.
+    /// user gets the method that most users have.
     /// </summary>
     internal static bool IsScramExpected(ClientSession session)
     {
@@ -114,14 +114,14 @@ internal static class AuthQuery
                 session.LogName,
                 $"cannot use the reserved \"{name}\" database as an auth_dbname"
             );
-            session.Fail(SqlState.ConfigurationFileError, ConfigError);
+            session.Fail(SqlState.ConfigurationFileError, ConfigErrorMessage);
             return null;
         }
 
-        if (registry.Find(name) is not { } found)
+        if (registry.FindOrCreate(name) is not { } found)
         {
             session.Host.Log.ClientProblem(session.LogName, $"authentication database \"{name}\" is not configured.");
-            session.Fail(SqlState.ConfigurationFileError, ConfigError);
+            session.Fail(SqlState.ConfigurationFileError, ConfigErrorMessage);
             return null;
         }
 
@@ -191,7 +191,7 @@ internal static class AuthQuery
         var result = AuthQueryResult.Parse(reply);
         server.Unlink();
         if (server.Connection!.IsAlive)
-            session.Host.Pools.FailedLogins.RecordAuthQuery(server.Pool, error?.Message ?? result.Problem);
+            session.Host.Pools.LoginFailureReporter.RecordAuthQuery(server.Pool, error?.Message ?? result.Problem);
         if (error is null && result.Problem is null && server.IsUsable)
         {
             server.Pool.Return(server);
@@ -208,9 +208,9 @@ internal static class AuthQuery
                 : CloseReason.NotInSync
         );
         if (!canRetry)
-            session.Fail(SqlState.ConfigurationFileError, ConfigError);
+            session.Fail(SqlState.ConfigurationFileError, ConfigErrorMessage);
         return null;
     }
 
-    private const string ConfigError = "bouncer config error";
+    private const string ConfigErrorMessage = "bouncer config error";
 }

@@ -3,8 +3,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Reads what a client answers to an authentication request: passwords, and tokens of other methods, come in messages
-/// of one type.
+/// Reads a client's response to an authentication request. Passwords and the tokens of other methods share one message
+/// type.
 /// </summary>
 internal static class AuthResponseReader
 {

@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The stage in which a client proves its identity. A user that does not exist is asked for a password like any other,
-/// and gets the same error as for a wrong password. Only clients that have passed learn that a database does not exist.
+/// and gets the same error as for a wrong password. Only authenticated clients learn that a database does not exist.
 /// </summary>
 internal static class AuthenticationStage
 {
@@ -23,7 +23,7 @@ internal static class AuthenticationStage
             session.LogName,
             session.DatabaseName,
             session.UserName,
-            session.Identity.Tls is { Length: > 0 } tls ? tls : "no",
+            session.Identity.TlsDescription is { Length: > 0 } tls ? tls : "no",
             session.Identity.Replication.Parameter,
             ClusterMonitorLogin.Matches(session)
         );
@@ -103,22 +103,23 @@ internal static class AuthenticationStage
                 SqlState.InvalidCatalogName,
                 $"no such database at this address: {session.DatabaseName}"
             );
-        if (registry.Find(session.DatabaseName) is not { } database)
+        if (registry.FindOrCreate(session.DatabaseName) is not { } database)
             return session.Fail(SqlState.InvalidCatalogName, $"no such database: {session.DatabaseName}");
         if (database.IsDisabled)
             return session.Fail(SqlState.ObjectNotInPrerequisiteState, $"database \"{database.Name}\" is disabled");
         var entry = database.Config;
         if (entry.User is null && registry.Settings.AuthType == AuthType.Any)
             return session.Fail(SqlState.InvalidAuthorization, CloseReason.NoForcedUser.Format(database.Name));
-        if (!SignedIdentity.Check(session, entry))
+        if (!SignedIdentity.CheckLogin(session, entry))
             return false;
         var limits = registry.Config.GetSettings(entry, session.UserName);
         if (!ClientSlot.TryAcquire(session, database.ClientLimit, limits, isExempt: false))
             return false;
-        var isOther = session.Identity.Password is { } password && database.CacheSecret(session.UserName, password);
+        var hasPasswordChanged =
+            session.Identity.Password is { } password && database.CacheSecret(session.UserName, password);
         PoolAssigner.Assign(session, database);
         // This may be a new user of the same name, who must not get the old user's servers.
-        if (isOther && entry.User is null)
+        if (hasPasswordChanged && entry.User is null)
             session.Pool!.CloseAll(CloseReason.PasswordChanged);
         return true;
     }

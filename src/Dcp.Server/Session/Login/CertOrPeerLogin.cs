@@ -77,14 +77,14 @@ internal static class CertOrPeerLogin
         HashSet<string> names = new(StringComparer.Ordinal);
         foreach (var extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())
             names.UnionWith(extension.EnumerateDnsNames());
-        List<string> common =
+        List<string> commonNames =
         [
             .. certificate
                 .SubjectName.EnumerateRelativeDistinguishedNames()
                 .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid)
                 .Select(part => part.GetSingleElementValue() ?? ""),
         ];
-        if (common is [{ Length: > 0 } name])
+        if (commonNames is [{ Length: > 0 } name])
             names.Add(name);
         return names;
     }

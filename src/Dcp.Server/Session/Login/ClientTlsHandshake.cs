@@ -10,7 +10,7 @@ internal static class ClientTlsHandshake
     /// <summary>Runs the handshake. False if it failed and the session has ended.</summary>
     /// <param name="isDirect">The client began with the handshake, without a request for encryption. It must then name
     /// PostgreSQL's protocol (ALPN).</param>
-    internal static async Task<bool> RunAsync(ClientSession session, TlsServer server, bool isDirect)
+    internal static async Task<bool> RunAsync(ClientSession session, TlsServer tlsServer, bool isDirect)
     {
         var plain = session.Connection;
         if (!isDirect)
@@ -19,7 +19,7 @@ internal static class ClientTlsHandshake
             plain.Flush();
         }
 
-        var result = await TlsConnection.AcceptAsync(plain, server, session.Host.Settings.ClientLoginTimeout);
+        var result = await TlsConnection.AcceptAsync(plain, tlsServer, session.Host.Settings.ClientLoginTimeout);
         if (result.Connection is not { } encrypted)
         {
             session.Finish(CloseReason.TlsFailed.WithDetail(result.Error));
@@ -27,8 +27,8 @@ internal static class ClientTlsHandshake
         }
 
         session.ReplaceConnection(encrypted);
-        session.Identity = session.Identity with { Tls = TlsNames.Describe(encrypted) };
-        if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
+        session.Identity = session.Identity with { TlsDescription = TlsNames.Describe(encrypted) };
+        if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.AlpnProtocol)
             return true;
         session.Finish(CloseReason.DirectTlsWithoutAlpn);
         return false;

@@ -36,6 +36,6 @@ internal static class ConsoleAccess
     /// </summary>
     internal static bool IsProcessOwner(ClientSession session) =>
         session.UserName == DcpConfig.ConsoleDatabase
-        && session.Connection.PeerUserId is { } user
-        && (user == s_ownUserId || user == RootUserId);
+        && session.Connection.PeerUserId is { } userId
+        && (userId == s_ownUserId || userId == RootUserId);
 }

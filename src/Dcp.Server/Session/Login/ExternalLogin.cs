@@ -26,7 +26,7 @@ internal static class ExternalLogin
                 ? await Pam.CheckAsync(user, password, address)
                 : await await session.Reactor.OffloadAsync(() =>
                     Ldap.CheckAsync(
-                        rule.Options,
+                        rule.LdapOptionsText,
                         user,
                         password,
                         session.Host.Settings.ClientLoginTimeout,

@@ -4,7 +4,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Fails health checks that begin a login. They take every response for health, except the SQLSTATE 57P03.
+/// Fails health checks that start a login while dcp is not ready. They treat every response as healthy except SQLSTATE
+/// 57P03.
 /// </summary>
 internal static class HealthProbe
 {

@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class KerberosLogin
 {
-    /// <summary>False: the session is over.</summary>
+    /// <summary>Runs the login. False if the session has ended.</summary>
     internal static async Task<bool> RunAsync(ClientSession session, LoginRule rule)
     {
         var keyFile = session.Host.Settings.KrbServerKeyFile;

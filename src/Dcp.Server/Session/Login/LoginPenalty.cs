@@ -5,7 +5,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Slows down password guessing: each failed login from an address within a minute delays the response to the next
-/// failure, up to one second. Only that client waits, and no thread. Any thread.
+/// failure, up to one second. The delay affects only that client, and blocks no thread. Any thread.
 /// </summary>
 internal sealed class LoginPenalty(TimeProvider clock)
 {
@@ -31,8 +31,8 @@ internal sealed class LoginPenalty(TimeProvider clock)
         var failures = _failures.AddOrUpdate(
             address,
             static (_, time) => new Failures(1, time),
-            (_, before, time) =>
-                new Failures(clock.GetElapsedTime(before.LastAt, time) < s_window ? before.Count + 1 : 1, time),
+            (_, previous, time) =>
+                new Failures(clock.GetElapsedTime(previous.LastAt, time) < s_window ? previous.Count + 1 : 1, time),
             now
         );
         if (failures.Count == 1)

@@ -7,8 +7,8 @@ namespace Dcp.Server.Session;
 /// <summary>The way in which a client has to prove its identity.</summary>
 /// <param name="Map">The names that may stand for users, for cert, peer and gss; null if each name stands only for
 /// itself.</param>
-/// <param name="Options">The options of ldap.</param>
-internal readonly record struct LoginRule(HbaMethod Method, IdentMap? Map, string Options)
+/// <param name="LdapOptionsText">The options of ldap.</param>
+internal readonly record struct LoginRule(HbaMethod Method, IdentMap? Map, string LdapOptionsText)
 {
     /// <summary>The options of gss for realms; null for the other methods.</summary>
     internal HbaRealm? Realm { get; private init; }
@@ -23,13 +23,13 @@ internal readonly record struct LoginRule(HbaMethod Method, IdentMap? Map, strin
             return new LoginRule(ToMethod(config.Pooler.AuthType), null, config.Pooler.AuthLdapOptions ?? "");
         HbaClient client = new(
             GetClientAddress(session),
-            session.Identity.Tls.Length > 0,
+            session.Identity.TlsDescription.Length > 0,
             session.Identity.Replication == ReplicationMode.Physical,
             session.DatabaseName,
             session.UserName
         );
         return config.Hba.Find(client) is { } rule
-            ? new LoginRule(rule.Method, rule.Map, rule.Options) { Realm = rule.Realm }
+            ? new LoginRule(rule.Method, rule.Map, rule.LdapOptions) { Realm = rule.Realm }
             : null;
     }
 

@@ -11,8 +11,8 @@ namespace Dcp.Server.Session;
 internal static class PasswordLogin
 {
     /// <summary>
-    /// Runs the login. True if it has succeeded; <see cref="ClientIdentity.Keys"/> may then have the keys. False if the
-    /// session has ended.
+    /// Runs the login. True if it has succeeded; <see cref="ClientIdentity.ScramKeys"/> may then have the keys. False
+    /// if the session has ended.
     /// </summary>
     internal static async Task<bool> RunAsync(ClientSession session, HbaMethod method, UserSecret secret)
     {
@@ -31,7 +31,7 @@ internal static class PasswordLogin
         );
         if (!await LogInAsync(session, login))
             return false;
-        session.Identity = session.Identity with { Keys = login.Keys };
+        session.Identity = session.Identity with { ScramKeys = login.Keys };
         return true;
     }
 
@@ -39,7 +39,7 @@ internal static class PasswordLogin
     /// Answers a failed login, with a longer delay after repeated failures. Always returns false, for callers that pass
     /// it on.
     /// </summary>
-    /// <param name="detail">For the client; null: what there is to say of passwords.</param>
+    /// <param name="detail">The error detail for the client; null for the default of password logins.</param>
     internal static async Task<bool> RejectAsync(ClientSession session, LoginFailure failure, string? detail = null)
     {
         if (failure.Reason is { } reason)
@@ -64,7 +64,7 @@ internal static class PasswordLogin
 
     /// <summary>
     /// The error is the same for a wrong password and an unknown user, so that clients cannot find out which users
-    /// exist. Without passwords that is no secret. Both texts are those of PgBouncer.
+    /// exist. Only methods without a password reveal an unknown user. Both texts are those of PgBouncer.
     /// </summary>
     private static string? GetErrorDetail(string sqlState) =>
         sqlState switch
@@ -97,8 +97,8 @@ internal static class PasswordLogin
                 return await RejectAsync(session, login.Failure!);
             if (await AuthResponseReader.ReadMessageAsync(session) is not var (type, body))
                 return false;
-            step = login.WillDerive
-                ? await DeriveAsync(session, login, type, body)
+            step = login.WillDeriveKeys
+                ? await ReceiveOffloadedAsync(session, login, type, body)
                 : login.Receive(type, body, session.Connection);
         }
 
@@ -107,7 +107,7 @@ internal static class PasswordLogin
     }
 
     /// <summary>
-    /// The client's next message, as <see cref="AuthResponseReader.ReadMessageAsync"/>; null: not there yet.
+    /// The client's next message, as <see cref="AuthResponseReader.ReadMessageAsync"/>; null if it has not arrived yet.
     /// </summary>
     internal static (byte Type, byte[] Body)? ReadMessage(Connection connection, MessageAssembler assembler)
     {
@@ -123,7 +123,12 @@ internal static class PasswordLogin
         return message;
     }
 
-    private static async Task<LoginStep> DeriveAsync(ClientSession session, FrontendLogin login, byte type, byte[] body)
+    private static async Task<LoginStep> ReceiveOffloadedAsync(
+        ClientSession session,
+        FrontendLogin login,
+        byte type,
+        byte[] body
+    )
     {
         ArrayBufferWriter<byte> response = new();
         var step = await session.Reactor.OffloadAsync(() => login.Receive(type, body, response));

@@ -18,7 +18,7 @@ internal static class PoolAssigner
         var entry = database.Config;
         var account = registry.GetAccount(entry.User ?? session.UserName);
         var pool = session.Host.Pools.Join(database, account);
-        pool.RefreshCredentials(entry.User is null ? session.Identity.Keys : null);
+        pool.RefreshCredentials(entry.User is null ? session.Identity.ScramKeys : null);
         var user = account.Name == session.UserName ? account.Name : session.UserName;
         session.Identity = session.Identity with { Database = database.Name, User = user };
         var settings = registry.Config.GetSettings(entry, user);

@@ -40,8 +40,8 @@ internal static class ProxiedClient
             {
                 connection.Consume(length);
                 // A header without an address is the balancer's own, for example of a health check.
-                if (addresses.Source is { } client)
-                    connection.SetProxiedClient(client);
+                if (addresses.Source is { } clientAddress)
+                    connection.SetProxiedClient(clientAddress);
                 return true;
             }
 
@@ -57,7 +57,7 @@ internal static class ProxiedClient
     /// </summary>
     internal static bool TryRejectMissingHeader(ClientSession session)
     {
-        if (EndIfLost(session))
+        if (EndIfConnectionLost(session))
             return true;
         if (!session.Identity.LacksProxyHeader)
             return false;
@@ -76,7 +76,7 @@ internal static class ProxiedClient
     {
         if (!ProxyHeader.HasSignature(session.Connection.Input))
             return false;
-        if (!EndIfLost(session))
+        if (!EndIfConnectionLost(session))
             Reject(session, CloseReason.ProxyNotAllowed.Format(LoginRule.GetClientAddress(session)));
         return true;
     }
@@ -85,7 +85,7 @@ internal static class ProxiedClient
     /// Ends a session whose TCP connection was reset before dcp asked for its address, as with HAProxy's health checks.
     /// The kernel still has its bytes but no address, so rules would mistake it for a client of a Unix socket.
     /// </summary>
-    private static bool EndIfLost(ClientSession session)
+    private static bool EndIfConnectionLost(ClientSession session)
     {
         if (session.Connection is not { RemoteEndPoint: null, LocalEndPoint: IPEndPoint })
             return false;

@@ -10,8 +10,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class StartupOptions
 {
-    /// <param name="problem">After false, the reason why the client is refused at once. After true, an error in its
-    /// options, for later; empty if there is none.</param>
+    /// <param name="problem">If the result is false, why the client is refused at once. If true, an error to report
+    /// after authentication, or empty.</param>
     internal static bool TryRead(
         StartupParameters parameters,
         StartupRules rules,
@@ -92,11 +92,11 @@ internal static class StartupOptions
                 return false;
             }
 
-            var equals = setting.IndexOf('=', StringComparison.Ordinal);
-            if (equals <= 0)
+            var equalsIndex = setting.IndexOf('=', StringComparison.Ordinal);
+            if (equalsIndex <= 0)
                 return false;
             // As in PostgreSQL, a dash in an option's name stands for an underscore.
-            requested.Add(new(setting[..equals].Replace('-', '_'), setting[(equals + 1)..]));
+            requested.Add(new(setting[..equalsIndex].Replace('-', '_'), setting[(equalsIndex + 1)..]));
         }
 
         return true;

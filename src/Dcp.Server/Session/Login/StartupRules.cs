@@ -16,11 +16,11 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
     internal bool AcceptsClusterOption { get; init; }
 
     /// <summary>
-    /// CockroachDB takes this at a login and never later, so a shared server cannot have it. It only tunes a buffer.
+    /// CockroachDB accepts this setting only at login, so a shared server cannot have it. It only tunes a buffer.
     /// </summary>
     private const string LoginOnlySetting = "results_buffer_size";
 
-    private static readonly string[] s_standard =
+    private static readonly string[] s_standardNames =
     [
         "client_encoding",
         "DateStyle",
@@ -29,8 +29,8 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
         "application_name",
     ];
 
-    /// <summary>PgBouncer supports these since 1.26, but ignores them if an older list says so.</summary>
-    private static readonly string[] s_reported =
+    /// <summary>PgBouncer supports these since 1.26, but ignores those that ignore_startup_parameters lists.</summary>
+    private static readonly string[] s_reportedNames =
     [
         "default_transaction_read_only",
         "IntervalStyle",
@@ -50,11 +50,11 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
             return true;
         if (StartupParameters.IsSameName(LoginOnlySetting, name))
             return false;
-        if (ignored.Names.Count == 0 || Contains(s_standard, name) || Contains(tracked.Names, name))
+        if (ignored.Names.Count == 0 || Contains(s_standardNames, name) || Contains(tracked.Names, name))
             return true;
         if (Contains(ignored.Names, name))
             return false;
-        if (Contains(s_reported, name))
+        if (Contains(s_reportedNames, name))
             return true;
         if (inOptions && ignored.Contains("options"))
             return false;

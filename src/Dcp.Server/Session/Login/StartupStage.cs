@@ -20,8 +20,8 @@ internal static class StartupStage
     private const byte TlsHandshakeByte = 0x16;
 
     /// <summary>Runs the stage. False if the session has ended, also after a cancel request.</summary>
-    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
-    /// where clients ask for entries by name.</param>
+    /// <param name="resolveEntry">Maps a database name to its entry, on a listen address dedicated to certain entries;
+    /// null on other addresses.</param>
     internal static async Task<bool> RunAsync(ClientSession session, Func<string, string?>? resolveEntry)
     {
         using MessageAssembler assembler = new(MessageAssembler.MaxStartupLength);
@@ -43,7 +43,7 @@ internal static class StartupStage
 
         while (true)
         {
-            var packet = Read(session, assembler);
+            var packet = ReadPacket(session, assembler);
             if (packet is null)
             {
                 if (session.CloseReason is not null || !await session.WaitForEventAsync())
@@ -73,7 +73,7 @@ internal static class StartupStage
         }
     }
 
-    private static StartupPacket? Read(ClientSession session, MessageAssembler assembler)
+    private static StartupPacket? ReadPacket(ClientSession session, MessageAssembler assembler)
     {
         var connection = session.Connection;
         var result = assembler.NextStartup(connection.Input, out var consumed, out var body);
@@ -158,7 +158,11 @@ internal static class StartupStage
             return false;
         if (HealthProbe.TryReject(session, parameters))
             return false;
-        if (session.Host.Tls.IsRequired && session.Identity.Tls.Length == 0 && session.Connection.PeerUserId is null)
+        if (
+            session.Host.Tls.IsRequired
+            && session.Identity.TlsDescription.Length == 0
+            && session.Connection.PeerUserId is null
+        )
             return session.Fail(SqlState.InvalidAuthorization, "SSL required");
         if (session.Host.IsShuttingDown && session.DatabaseName != DcpConfig.ConsoleDatabase)
             return session.Fail(SqlState.CannotConnectNow, "pooler is shutting down");
@@ -197,7 +201,7 @@ internal static class StartupStage
             session.Identity = session.Identity with { Database = name };
         }
 
-        Reroute(session, requested);
+        RouteByApplication(session, requested);
         var connection = session.Connection;
         if (settings.ApplicationNameAddHost)
             StartupOptions.AddHost(
@@ -210,7 +214,7 @@ internal static class StartupStage
                 ? ReplicationMode.GetStartupParameters(parameters)
                 : requested,
             DeferredError = problem.Length > 0 ? ErrorFields.Fatal(SqlState.SyntaxError, problem) : null,
-            HasLongKey = packet.Version >= StartupCode.Protocol32,
+            HasLongCancelKey = packet.Version >= StartupCode.Protocol32,
         };
         if (packet.NeedsNegotiation(StartupCode.Newest))
         {
@@ -227,14 +231,14 @@ internal static class StartupStage
     /// <summary>
     /// Changes the database to the one that the entry names for the client's application_name, if there is one.
     /// </summary>
-    private static void Reroute(ClientSession session, List<KeyValuePair<string, string>> requested)
+    private static void RouteByApplication(ClientSession session, List<KeyValuePair<string, string>> requested)
     {
         var entry = session.Host.Registry.Config.Databases.GetValueOrDefault(session.DatabaseName);
-        if (entry is null || entry.ByApplication.Routes.Count == 0)
+        if (entry is null || entry.ApplicationRoutes.Routes.Count == 0)
             return;
         var application = requested.Find(item => StartupParameters.IsSameName(item.Key, "application_name")).Value;
-        if (application is not null && entry.ByApplication.Find(application) is { } other)
-            session.Identity = session.Identity with { Database = other };
+        if (application is not null && entry.ApplicationRoutes.Find(application) is { } routedDatabase)
+            session.Identity = session.Identity with { Database = routedDatabase };
     }
 
     /// <summary>

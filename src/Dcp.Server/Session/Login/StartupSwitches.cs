@@ -9,8 +9,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class StartupSwitches
 {
-    private const string Ignored = "bEjnT";
-    private const string IgnoredWithValue = "CDrv";
+    private const string IgnoredSwitches = "bEjnT";
+    private const string IgnoredValueSwitches = "CDrv";
 
     /// <summary>
     /// Reads the word at <paramref name="index"/>, and the next one if it is the value. False if there is no such
@@ -23,7 +23,7 @@ internal static class StartupSwitches
             return false;
         for (var i = 1; i < word.Length; i++)
         {
-            if (Ignored.Contains(word[i], StringComparison.Ordinal))
+            if (IgnoredSwitches.Contains(word[i], StringComparison.Ordinal))
                 continue;
             if (ParseFlag(word[i]) is { } flag)
             {
@@ -39,7 +39,7 @@ internal static class StartupSwitches
                 value = words[index];
             }
 
-            if (IgnoredWithValue.Contains(word[i], StringComparison.Ordinal))
+            if (IgnoredValueSwitches.Contains(word[i], StringComparison.Ordinal))
                 return true;
             if (word[i] == 'd')
             {

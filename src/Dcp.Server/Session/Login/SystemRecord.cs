@@ -1,13 +1,13 @@
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Reads a user or a group of the operating system. The C library writes its texts to memory of the caller, and a group
-/// with thousands of members needs much of it.
+/// Reads a user or a group of the operating system. libc writes the strings into the caller's buffer, which must be
+/// large for a group with thousands of members.
 /// </summary>
 internal static class SystemRecord
 {
     /// <summary>Larger than <c>struct passwd</c> and <c>struct group</c> on any system.</summary>
-    private const int Size = 256;
+    private const int RecordSize = 256;
 
     private const int MinBufferSize = 64 * 1024;
     private const int MaxBufferSize = 64 * 1024 * 1024;
@@ -15,13 +15,13 @@ internal static class SystemRecord
     /// <summary>ERANGE: the texts need a larger buffer.</summary>
     private const int BufferTooSmall = 34;
 
-    /// <summary>A function such as getpwnam_r, with what it looks for.</summary>
+    /// <summary>A function such as getpwnam_r, with its search key already bound.</summary>
     internal delegate int Lookup(nint record, nint buffer, nint length, out nint found);
 
-    /// <summary>Calls <paramref name="use"/> with the record. False if there is none.</summary>
-    internal static unsafe bool TryFind(Lookup lookup, Action<nint> use)
+    /// <summary>Calls <paramref name="onFound"/> with the record. False if there is none.</summary>
+    internal static unsafe bool TryFind(Lookup lookup, Action<nint> onFound)
     {
-        var record = stackalloc byte[Size];
+        var record = stackalloc byte[RecordSize];
         for (var length = MinBufferSize; ; length *= 4)
         {
             fixed (byte* buffer = new byte[length])
@@ -31,7 +31,7 @@ internal static class SystemRecord
                     continue;
                 if (error != 0 || found == 0)
                     return false;
-                use((nint)record);
+                onFound((nint)record);
                 return true;
             }
         }

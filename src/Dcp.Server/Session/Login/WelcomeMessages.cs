@@ -15,11 +15,11 @@ namespace Dcp.Server.Session;
 internal sealed class WelcomeMessages
 {
     private readonly EncodedMessages?[] _recent = new EncodedMessages?[8];
-    private int _next;
+    private int _lastWrittenIndex;
 
     internal void Write(ClientSession session, in WelcomeValues values)
     {
-        var encoded = Find(values);
+        var encoded = GetOrEncode(values);
         session.Connection.Write(encoded.Bytes.WrittenSpan);
         (session.ToClient.ReportedSuperuser, session.ToClient.IsReportedStandby) = (
             encoded.Superuser,
@@ -27,7 +27,7 @@ internal sealed class WelcomeMessages
         );
     }
 
-    private EncodedMessages Find(in WelcomeValues values)
+    private EncodedMessages GetOrEncode(in WelcomeValues values)
     {
         foreach (var cached in _recent)
         {
@@ -35,12 +35,12 @@ internal sealed class WelcomeMessages
                 return cached;
         }
 
-        _next = (_next + 1) % _recent.Length;
-        var bytes = _recent[_next]?.Bytes ?? new ArrayBufferWriter<byte>();
+        _lastWrittenIndex = (_lastWrittenIndex + 1) % _recent.Length;
+        var bytes = _recent[_lastWrittenIndex]?.Bytes ?? new ArrayBufferWriter<byte>();
 
         // If a value cannot be encoded, no entry may be left with half of the messages.
-        _recent[_next] = null;
-        return _recent[_next] = Encode(values, bytes);
+        _recent[_lastWrittenIndex] = null;
+        return _recent[_lastWrittenIndex] = Encode(values, bytes);
     }
 
     private static EncodedMessages Encode(in WelcomeValues values, ArrayBufferWriter<byte> bytes)
@@ -51,30 +51,30 @@ internal sealed class WelcomeMessages
         {
             if (
                 name
-                is ParameterValues.PoolerVersion
-                    or ParameterValues.PoolerMode
-                    or ParameterValues.PoolerMaxStatements
+                is ParameterValues.PoolerVersionName
+                    or ParameterValues.PoolerModeName
+                    or ParameterValues.PoolerMaxStatementsName
             )
                 continue;
             var value = name switch
             {
-                ParameterValues.Superuser => superuser = values.Superuser ?? defaultValue,
-                TargetRole.InHotStandby when values.InRecovery is { } inRecovery => inRecovery ? "on" : "off",
+                ParameterValues.SuperuserName => superuser = values.Superuser ?? defaultValue,
+                TargetRole.HotStandbyParameter when values.InRecovery is { } inRecovery => inRecovery ? "on" : "off",
                 _ => values.Parameters[name] ?? defaultValue,
             };
-            isStandby |= name == TargetRole.InHotStandby && value == "on";
+            isStandby |= name == TargetRole.HotStandbyParameter && value == "on";
             BackendMessages.WriteParameterStatus(bytes, name, value);
         }
 
         // These tell drivers that there is a pooler, and which of their features it supports.
-        var statements = values.MaxStatements.ToString(CultureInfo.InvariantCulture);
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersion, PgBouncerVersion.Number);
+        var maxStatementsText = values.MaxStatements.ToString(CultureInfo.InvariantCulture);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersionName, PgBouncerVersion.Number);
         BackendMessages.WriteParameterStatus(
             bytes,
-            ParameterValues.PoolerMode,
+            ParameterValues.PoolerModeName,
             ValueKinds.PoolMode.Format(values.Mode)
         );
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMaxStatements, statements);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMaxStatementsName, maxStatementsText);
         return new EncodedMessages(values, bytes, superuser, isStandby);
     }
 

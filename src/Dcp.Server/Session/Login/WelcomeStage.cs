@@ -46,17 +46,17 @@ internal static class WelcomeStage
     /// </summary>
     internal static async Task ResumeAsync(ClientSession session)
     {
-        var isKnown = false;
+        var hasParameters = false;
         try
         {
-            isKnown = await ResolveParametersAsync(session) is not null;
+            hasParameters = await ResolveParametersAsync(session) is not null;
         }
         catch (Exception exception)
         {
             session.FailInternally(exception);
         }
 
-        if (isKnown)
+        if (hasParameters)
             ClientLoop.Start(session);
         else
             session.End();
@@ -83,7 +83,10 @@ internal static class WelcomeStage
                 WithoutDefaultEncoding(session.Overrides, server),
                 server.Defaults.Reported
             );
-            (reported, superuser) = (server.LoginParameters, request.Overrides.HasRole ? server.Superuser : null);
+            (reported, superuser) = (
+                server.LoginParameters,
+                request.Overrides.HasRole ? server.ReportedSuperuser : null
+            );
             pool.CacheStartup(request);
             session.Lease.Return();
         }
@@ -175,8 +178,8 @@ internal static class WelcomeStage
     {
         var client = session.Connection;
         BackendMessages.WriteAuthenticationOk(client);
-        var statements = session.Host.Settings.MaxPreparedStatements;
-        WelcomeValues values = new(reported, parameters, superuser, inRecovery, session.Mode, statements);
+        var maxStatements = session.Host.Settings.MaxPreparedStatements;
+        WelcomeValues values = new(reported, parameters, superuser, inRecovery, session.Mode, maxStatements);
         session.Host.GetWelcomeMessages(session.Reactor).Write(session, values);
         session.Host.CancelKeys.Issue(session, processId);
         if (session.Host.Settings.LoginNotifyMessage is { Length: > 0 } message)

@@ -31,9 +31,9 @@ internal static class NotificationRelay
         {
             if (session.Subscription?.OnServerNotification(body, mayBeNewChannel) == false)
                 return;
-            var server = session.Lease.Server?.ProcessId ?? 0;
+            var serverProcessId = session.Lease.Server?.ProcessId ?? 0;
             session.Connection.Write(
-                SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, server)
+                SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, serverProcessId)
             );
             session.Connection.Flush();
         };
@@ -112,8 +112,8 @@ internal static class NotificationRelay
     }
 
     /// <summary>
-    /// Follows the channels that the client now listens to, according to its server. Afterwards the hub delivers their
-    /// notifications. If that is not possible, the client keeps its server, as the result says. After an error the
+    /// Updates the client's channels to those that its server listens to. Afterwards the hub delivers their
+    /// notifications. If that is not possible, the returned pins keep the client on its server. After an error the
     /// server is unusable, or it is unknown which notifications the client has received.
     /// </summary>
     internal static async Task<(StateEffects Pins, ErrorFields? Error)> SyncChannelsAsync(
@@ -131,7 +131,7 @@ internal static class NotificationRelay
         if (!isDone && CanUseHub(session, server, added))
             (isDone, error) = await HandOverAsync(session, server, added);
         session.Subscription?.AbortHandover();
-        server.OnListening(isDone ? session.Channels : serverChannels);
+        server.OnChannelsChanged(isDone ? session.Channels : serverChannels);
         UpdateCounters(session);
         return (isDone ? StateEffects.None : StateEffects.Listens, error);
     }
@@ -156,13 +156,13 @@ internal static class NotificationRelay
     {
         if (session.Subscription is not { } subscription)
             return;
-        session.Counters.Subscriptions += subscription.Channels.Count - subscription.CountedChannels;
-        subscription.CountedChannels = subscription.Channels.Count;
+        session.Counters.Subscriptions += subscription.Channels.Count - subscription.ReportedChannelCount;
+        subscription.ReportedChannelCount = subscription.Channels.Count;
     }
 
     /// <summary>
-    /// The hub cannot be used if the next server may be another database, or if their names cannot be read: only
-    /// UTF8 names can.
+    /// The hub cannot be used if the next server may be another database, or if a non-ASCII channel name is not in
+    /// UTF8.
     /// </summary>
     private static bool CanUseHub(ClientSession session, ServerConnection server, ChannelSet channels)
     {
@@ -173,12 +173,13 @@ internal static class NotificationRelay
     }
 
     /// <summary>The client's encoding is that of the notifications.</summary>
-    internal static bool HasSameEncoding(ParameterValues client, Subscription subscription) =>
-        GetEncoding(client) == subscription.Hub?.Encoding;
+    internal static bool HasSameEncoding(ParameterValues clientParameters, Subscription subscription) =>
+        GetEncoding(clientParameters) == subscription.Hub?.Encoding;
 
     private const string Utf8 = "UTF8";
 
-    private static string GetEncoding(ParameterValues client) => client["client_encoding"]?.ToUpperInvariant() ?? Utf8;
+    private static string GetEncoding(ParameterValues clientParameters) =>
+        clientParameters["client_encoding"]?.ToUpperInvariant() ?? Utf8;
 
     private static async Task<(bool IsDone, ErrorFields? Error)> HandOverAsync(
         ClientSession session,
@@ -190,8 +191,8 @@ internal static class NotificationRelay
         var subscription = session.Subscription ??= new Subscription(session.Signal, session.Counters)
         {
             ClientProcessId = session.ToClient.ClientProcessId,
-            NeedsCapture = () => session.StateTracker is { NeedsCapture: true },
-            Ended = (state, reason) => session.Stop(StopRequest.NotificationsEnded(state, reason)),
+            NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
+            OnEnded = (state, reason) => session.Stop(StopRequest.NotificationsEnded(state, reason)),
         };
         // The client already listens through another hub, and two databases have no common order of notifications.
         if (subscription.Channels.Count > 0 && subscription.Hub != hub)

@@ -45,12 +45,12 @@ internal sealed class PeerCall : IDisposable
         BinaryPrimitives.WriteInt32BigEndian(request, processId);
         request[sizeof(int)] = (byte)secret.Length;
         secret.CopyTo(request, sizeof(int) + 1);
-        Send([.. salt, .. cipher.Seal(PeerCipher.Kind.Request, request)]);
+        Send([.. salt, .. cipher.Seal(PeerCipher.MessageKind.Request, request)]);
         return await ReadAsync(1 + PeerCipher.TagLength) is { } response
-            && cipher.Open(PeerCipher.Kind.Response, response) is [1];
+            && cipher.Open(PeerCipher.MessageKind.Response, response) is [1];
     }
 
-    /// <summary>Receives a request and answers it. False if one has arrived that does not fit the key.</summary>
+    /// <summary>Receives a request and answers it. False if the request was not sealed with the key.</summary>
     /// <param name="cancel">Cancels by process id and secret, and returns whether the client is here.</param>
     internal async Task<bool> HandleRequestAsync(SigningKey key, Func<int, byte[], Task<bool>> cancel)
     {
@@ -59,11 +59,11 @@ internal sealed class PeerCall : IDisposable
         if (await ReadAsync(PeerCipher.SaltLength + RequestLength + PeerCipher.TagLength) is not { } message)
             return true;
         PeerCipher cipher = new(key, greeting, message.AsSpan(0, PeerCipher.SaltLength));
-        if (cipher.Open(PeerCipher.Kind.Request, message.AsSpan(PeerCipher.SaltLength)) is not { } request)
+        if (cipher.Open(PeerCipher.MessageKind.Request, message.AsSpan(PeerCipher.SaltLength)) is not { } request)
             return false;
         var secret = request.AsSpan(sizeof(int) + 1, Math.Min((int)request[sizeof(int)], MaxSecretLength)).ToArray();
         var isFound = await cancel(BinaryPrimitives.ReadInt32BigEndian(request), secret);
-        Send(cipher.Seal(PeerCipher.Kind.Response, [isFound ? (byte)1 : (byte)0]));
+        Send(cipher.Seal(PeerCipher.MessageKind.Response, [isFound ? (byte)1 : (byte)0]));
         return true;
     }
 
@@ -81,7 +81,7 @@ internal sealed class PeerCall : IDisposable
         _connection.Flush();
     }
 
-    /// <summary>Null if the connection or the time ends first.</summary>
+    /// <summary>Reads this many bytes. Null if the connection closes or the deadline expires first.</summary>
     private async Task<byte[]?> ReadAsync(int length)
     {
         while (_connection.Input.Length < length)

@@ -18,29 +18,34 @@ internal sealed class PeerCipher(SigningKey sharedKey, ReadOnlySpan<byte> greeti
     private readonly byte[] _key = HMACSHA256.HashData(sharedKey.Bytes, [.. greeting, .. salt]);
 
     /// <summary>The kind of a message is its nonce, because a connection has one of each.</summary>
-    internal enum Kind : byte
+    internal enum MessageKind : byte
     {
         Request,
         Response,
     }
 
-    internal byte[] Seal(Kind kind, ReadOnlySpan<byte> text)
+    internal byte[] Seal(MessageKind kind, ReadOnlySpan<byte> plaintext)
     {
-        var message = new byte[text.Length + TagLength];
+        var message = new byte[plaintext.Length + TagLength];
         using AesGcm aes = new(_key, TagLength);
-        aes.Encrypt(CreateNonce(kind), text, message.AsSpan(0, text.Length), message.AsSpan(text.Length));
+        aes.Encrypt(
+            CreateNonce(kind),
+            plaintext,
+            message.AsSpan(0, plaintext.Length),
+            message.AsSpan(plaintext.Length)
+        );
         return message;
     }
 
     /// <summary>Null if the message was not sealed with this connection's key.</summary>
-    internal byte[]? Open(Kind kind, ReadOnlySpan<byte> message)
+    internal byte[]? Open(MessageKind kind, ReadOnlySpan<byte> message)
     {
-        var text = new byte[message.Length - TagLength];
+        var plaintext = new byte[message.Length - TagLength];
         using AesGcm aes = new(_key, TagLength);
         try
         {
-            aes.Decrypt(CreateNonce(kind), message[..text.Length], message[text.Length..], text);
-            return text;
+            aes.Decrypt(CreateNonce(kind), message[..plaintext.Length], message[plaintext.Length..], plaintext);
+            return plaintext;
         }
         catch (AuthenticationTagMismatchException)
         {
@@ -48,7 +53,7 @@ internal sealed class PeerCipher(SigningKey sharedKey, ReadOnlySpan<byte> greeti
         }
     }
 
-    private static byte[] CreateNonce(Kind kind)
+    private static byte[] CreateNonce(MessageKind kind)
     {
         var nonce = new byte[NonceLength];
         nonce[0] = (byte)kind;

@@ -8,8 +8,8 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The dcp that peer_dns_name leads to. DNS alone says who they are: there are no ids and no membership protocol. A
-/// cancel request for an unknown client goes to all of them. On any reactor.
+/// The dcp processes that peer_dns_name resolves to. DNS alone defines the group: there are no ids and no membership
+/// protocol. A cancel request for an unknown client goes to all of them. On any reactor.
 /// </summary>
 /// <param name="isLocalAddress">Returns whether an address is one of this process. It may block.</param>
 internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddress, bool> isLocalAddress)
@@ -20,7 +20,9 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     /// <summary>A platform may remove an address while its dcp still finishes transactions.</summary>
     private static readonly TimeSpan s_peerRetention = TimeSpan.FromSeconds(60);
 
-    /// <summary>A platform that lists only ready pods would never list one that waits for it.</summary>
+    /// <summary>
+    /// How long readiness waits to be listed in DNS. Some platforms list only ready pods, so the wait must end.
+    /// </summary>
     private static readonly TimeSpan s_maxUnlistedTime = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(2);
@@ -34,7 +36,7 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     private readonly Dictionary<IPEndPoint, long> _lastSeenAt = [];
     private volatile IPEndPoint[] _otherPeers = [];
     private volatile bool _wasListed;
-    private int _inFlight;
+    private int _inFlightCount;
 
     /// <summary>The other peers that DNS lists now.</summary>
     internal IReadOnlyList<IPEndPoint> OtherPeers => _otherPeers;
@@ -79,21 +81,21 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     {
         try
         {
-            if (Interlocked.Increment(ref _inFlight) > MaxInFlight || secret.Length > PeerCall.MaxSecretLength)
+            if (Interlocked.Increment(ref _inFlightCount) > MaxInFlight || secret.Length > PeerCall.MaxSecretLength)
                 return false;
             var peers = GetKnownPeers();
             return await AnySucceedsAsync([.. peers.Select(CallAsync), CallNewPeersAsync(peers)]);
         }
         finally
         {
-            Interlocked.Decrement(ref _inFlight);
+            Interlocked.Decrement(ref _inFlightCount);
         }
 
         // The client may be on a peer that has started since the last lookup.
-        async Task<bool> CallNewPeersAsync(IPEndPoint[] called)
+        async Task<bool> CallNewPeersAsync(IPEndPoint[] calledPeers)
         {
             await RefreshAsync();
-            return await AnySucceedsAsync([.. GetKnownPeers().Except(called).Select(CallAsync)]);
+            return await AnySucceedsAsync([.. GetKnownPeers().Except(calledPeers).Select(CallAsync)]);
         }
 
         async Task<bool> CallAsync(IPEndPoint peer)

@@ -5,12 +5,14 @@ using Dcp.Server.PreparedStatements;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Finds out whether unknown code has deallocated a server's statements. To assume that it has would parse them all
-/// again, which moves constants such as 'now'.
+/// Finds out whether unknown code has deallocated a server's statements. Simply assuming so would parse them all again,
+/// which changes constants such as 'now'.
 /// </summary>
 internal static class DeallocationProbe
 {
-    /// <summary>Asks a server that is in sync for its oldest statement. If that is left, so are all others.</summary>
+    /// <summary>
+    /// Asks a server that is in sync for its oldest statement. If that one still exists, so do all others.
+    /// </summary>
     internal static async Task RunAsync(ServerConnection server, Statement oldest)
     {
         var result = await ServerQuery.QueryAsync(

@@ -7,19 +7,19 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Gives a session earlier settings for one Parse, within the client's batch. One query reads the present values, and
-/// sets one setting for each row that is fetched: first to the earlier values, and after the Parse back again. An error
-/// undoes them too, as they are local to the transaction.
+/// sets one setting for each row that is fetched: first to the earlier values, and after the Parse back again. The
+/// settings are transaction-local, so an error also restores them.
 /// </summary>
 internal sealed class ParseSettingsOverride : ResponseRewriter
 {
     private const string Name = "PGBOUNCER_settings";
 
     private readonly ServerConnection _server;
-    private readonly int _count;
+    private readonly int _settingCount;
 
-    private ParseSettingsOverride(ServerConnection server, int count) => (_server, _count) = (server, count);
+    private ParseSettingsOverride(ServerConnection server, int count) => (_server, _settingCount) = (server, count);
 
-    private static ReadOnlySpan<byte> RawName => "PGBOUNCER_settings"u8;
+    private static ReadOnlySpan<byte> NameBytes => "PGBOUNCER_settings"u8;
 
     /// <summary>Sets these values, where null is the default, until <see cref="End"/>.</summary>
     internal static ParseSettingsOverride Begin(ServerConnection server, (string Name, string? Value)[] settings)
@@ -31,7 +31,7 @@ internal sealed class ParseSettingsOverride : ResponseRewriter
         );
         var currentValues = string.Join(
             ',',
-            settings.Select(one => $"pg_catalog.current_setting({Quote.Literal(one.Name)})")
+            settings.Select(setting => $"pg_catalog.current_setting({Quote.Literal(setting.Name)})")
         );
         ParseSettingsOverride settingsOverride = new(server, settings.Length);
 
@@ -65,13 +65,13 @@ internal sealed class ParseSettingsOverride : ResponseRewriter
 
     private void ApplyNextValues()
     {
-        FrontendMessages.WriteExecute(_server.Connection!, RawName, _count);
+        FrontendMessages.WriteExecute(_server.Connection!, NameBytes, _settingCount);
         RecordSent(Request.Execute);
     }
 
     private void Close(ObjectKind kind)
     {
-        FrontendMessages.WriteClose(_server.Connection!, kind, RawName);
+        FrontendMessages.WriteClose(_server.Connection!, kind, NameBytes);
         RecordSent(Request.Close);
     }
 

@@ -15,21 +15,21 @@ internal static class PreparedStatementsView
 {
     /// <summary>The next request reads the view, and has to wait until the server is ready for it.</summary>
     internal static bool RequiresSetup(ClientSession session, ServerConnection server, in SqlAnalysis analysis) =>
-        IsRead(session, analysis)
+        ReadsView(session, analysis)
         && session.TrackedStatements is { Aliases: not { ViewState: StatementViewState.Ready } } statements
         && server.Replies.Status != TransactionStatus.Failed
         && (statements.ClientStatements.Count > 0 || server.Statements.Count > 0);
 
-    /// <summary>Records the beginning of a request. The view is set up for one only.</summary>
+    /// <summary>Records the beginning of a request. The view is set up for a single request only.</summary>
     internal static void OnRequest(ClientSession session, in SqlAnalysis analysis)
     {
         if (session.ActiveStatements?.Aliases is not { ViewState: not StatementViewState.Closed } aliases)
             return;
 
-        aliases.ViewState = IsRead(session, analysis) ? StatementViewState.InUse : StatementViewState.Closed;
+        aliases.ViewState = ReadsView(session, analysis) ? StatementViewState.InUse : StatementViewState.Closed;
     }
 
-    private static bool IsRead(ClientSession session, in SqlAnalysis analysis) =>
+    private static bool ReadsView(ClientSession session, in SqlAnalysis analysis) =>
         (analysis.AllEffects & StateEffects.ReadsPreparedList) != 0 && session.StateTracker is not null;
 
     /// <summary>Makes the server ready. False if the session has ended; the server is then closed.</summary>
@@ -78,7 +78,7 @@ internal static class PreparedStatementsView
     private static void CloseAll(ServerConnection server, StatementAliases aliases)
     {
         aliases.CloseAll(server);
-        server.CloseOldestStatements(limit: 0);
+        server.CloseOldestStatements(maxCount: 0);
     }
 
     /// <summary>Prepares the statements under the client's names, up to the first that fails.</summary>
@@ -102,7 +102,7 @@ internal static class PreparedStatementsView
         var error = await ServerQuery.SyncAsync(server);
         if (!isInBlock || !server.CanRunQuery)
             return error;
-        var end = error is null ? "" : "ROLLBACK TO SAVEPOINT dcp_view;";
-        return await ServerQuery.RunAsync(server, $"{end}RELEASE SAVEPOINT dcp_view") ?? error;
+        var rollbackSql = error is null ? "" : "ROLLBACK TO SAVEPOINT dcp_view;";
+        return await ServerQuery.RunAsync(server, $"{rollbackSql}RELEASE SAVEPOINT dcp_view") ?? error;
     }
 }

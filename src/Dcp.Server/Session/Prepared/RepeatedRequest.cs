@@ -15,14 +15,18 @@ internal static class RepeatedRequest
     {
         for (MessageCursor messages = new(request); messages.TryRead(out var type, out var body); )
         {
-            if (type != FrontendCode.Parse || !StatementHeader.TryRead(type, body, out var head) || head.Name.IsEmpty)
+            if (
+                type != FrontendCode.Parse
+                || !StatementHeader.TryRead(type, body, out var header)
+                || header.Name.IsEmpty
+            )
                 continue;
             if (session.TrackedStatements is not { } statements)
             {
                 if (server is not null)
-                    StatementAliases.SendClose(server, head.Name);
+                    StatementAliases.SendClose(server, header.Name);
             }
-            else if (statements.ClientStatements.Find(head.Name) is { IsDuplicated: false } clientStatement)
+            else if (statements.ClientStatements.Find(header.Name) is { IsDuplicated: false } clientStatement)
             {
                 statements.ClientStatements.Remove(clientStatement);
             }

@@ -15,18 +15,19 @@ namespace Dcp.Server.Session;
 internal sealed class StatementAliases(ClientSession session, ClientStatements clientStatements)
 {
     /// <summary>The names that the server may have, with the number of the last request that aliased each.</summary>
-    private readonly Dictionary<byte[], long> _aliases = new(StatementName.Comparer);
+    private readonly Dictionary<byte[], long> _positionByAlias = new(StatementName.Comparer);
 
-    /// <summary>The server has names to forget.</summary>
-    internal bool HasAny => _aliases.Count > 0;
+    /// <summary>The server has aliases that must be closed.</summary>
+    internal bool HasAny => _positionByAlias.Count > 0;
 
     internal StatementViewState ViewState { get; set; }
 
-    /// <summary>The server has the client's statement by this name only.</summary>
+    /// <summary>The statement is prepared under the client's own name, for pg_prepared_statements.</summary>
     internal bool IsInView(ReadOnlySpan<byte> name) => ViewState != StatementViewState.Closed && IsAliased(name);
 
     /// <summary>Records a Parse with this name for a server that shows the client its statements.</summary>
-    internal void Register(ServerConnection server, byte[] name) => _aliases[name] = server.Replies.NextPosition;
+    internal void Register(ServerConnection server, byte[] name) =>
+        _positionByAlias[name] = server.Replies.NextPosition;
 
     /// <summary>
     /// Closes the aliases, with the present batch or the next one. They still count as aliased, because a batch that
@@ -34,7 +35,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     /// </summary>
     internal void CloseAll(ServerConnection server)
     {
-        foreach (var name in _aliases.Keys)
+        foreach (var name in _positionByAlias.Keys)
             SendClose(server, name);
     }
 
@@ -134,10 +135,10 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     /// </summary>
     internal void OnDeallocateAll(ServerConnection server)
     {
-        foreach (var (name, request) in _aliases)
+        foreach (var (name, position) in _positionByAlias)
         {
-            if (server.Replies.IsCompleted(request))
-                _aliases.Remove(name);
+            if (server.Replies.IsCompleted(position))
+                _positionByAlias.Remove(name);
         }
 
         ViewState = StatementViewState.Closed;
@@ -146,7 +147,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     /// <summary>Forgets all aliases, because the server has closed them or is given up.</summary>
     internal void Clear()
     {
-        _aliases.Clear();
+        _positionByAlias.Clear();
         ViewState = StatementViewState.Closed;
     }
 
@@ -164,7 +165,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     }
 
     private bool IsAliased(ReadOnlySpan<byte> name) =>
-        _aliases.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
+        _positionByAlias.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
 
     /// <summary>Adds the names that these statements mention themselves.</summary>
     private List<StatementReference> ExpandReferences(StatementReference[] references)

@@ -14,7 +14,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// <summary>Sends the client's own Parse, unless the server has a copy that will do.</summary>
     internal void Parse(ClientStatement clientStatement)
     {
-        // Otherwise a new statement might fail now, so the server has to prepare it again.
+        // If a Parse might fail now, it must really be sent, so that the client gets that error.
         if (server.Replies.CanParseSafely && FindUsableCopy(clientStatement) is not null)
         {
             server.Statements.TryTouch(clientStatement.Statement);
@@ -45,7 +45,9 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             ? copy
             : null;
 
-    /// <summary>The same, perhaps after giving the client a statement that fits its session better.</summary>
+    /// <summary>
+    /// Finds a usable copy, if necessary after switching the client to a statement that fits its session.
+    /// </summary>
     internal ServerStatement? FindOrUpdate(ClientStatement clientStatement)
     {
         if (FindUsableCopy(clientStatement) is { } copy)
@@ -152,8 +154,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects).HasAny(SqlTraits.Dml);
 
     /// <summary>
-    /// Gives the session the settings with which the client prepared the statement, until the result is ended; null if
-    /// it has them.
+    /// Gives the session the settings with which the client prepared the statement, until the returned override is
+    /// ended; null if none is needed or possible.
     /// </summary>
     private ParseSettingsOverride? ApplyParseSettings(ClientStatement clientStatement) =>
         clientStatement.ParseSettings?.AfterRunWith(scope.Current) is { } settings
@@ -166,13 +168,13 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         ParseDependencies further
     )
     {
-        var changed =
+        var changedMask =
             settings.GetDifferenceMask(scope.Current) & ParseSettings.GetMask(clientStatement.Dependencies | further);
 
         // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
-        return changed == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals
+        return changedMask == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals
             ? null
-            : ParseSettingsOverride.Begin(server, [.. settings.GetItems(changed)]);
+            : ParseSettingsOverride.Begin(server, [.. settings.GetItems(changedMask)]);
     }
 
     /// <param name="clientStatement">The client's statement that has this description; null if it is only
@@ -201,7 +203,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         ResponseRewriter? rewriter = null
     )
     {
-        if (server.Statements.Find(statement) is { } old)
+        if (server.Statements.Find(statement) is { } oldCopy)
         {
             server.Statements.Remove(statement);
             FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, statement.ServerName);
@@ -211,7 +213,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
                     Request = Request.Close,
                     IsInternal = true,
                     Statement = statement,
-                    ServerStatement = old,
+                    ServerStatement = oldCopy,
                 }
             );
         }

@@ -17,7 +17,9 @@ internal sealed class StatementRelay(ClientSession session)
 {
     private CachedAnalysis _unnamedAnalysis;
 
-    /// <summary>The client's statement that the unnamed one deallocates; null if that does anything else.</summary>
+    /// <summary>
+    /// The statement that the unnamed statement deallocates; null if the unnamed statement is not a DEALLOCATE.
+    /// </summary>
     private ClientStatement? _deallocateTarget;
 
     /// <summary>The last bound portal runs a statement that may deallocate all statements.</summary>
@@ -35,17 +37,17 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>The settings by which the client's session reads the texts that it prepares.</summary>
     internal StatementScope Scope => _scope ??= Activate(new StatementScope(session));
 
-    private T Activate<T>(T part)
+    private T Activate<T>(T component)
     {
         session.ActiveStatements = this;
-        return part;
+        return component;
     }
 
     internal bool IsUnnamedOnlyOnServer => _clientStatements is { IsUnnamedOnlyOnServer: true };
 
     internal void ClearUnnamed() => _clientStatements?.ClearUnnamed();
 
-    /// <summary>Records what a statement means for the statements that are prepared, now or later.</summary>
+    /// <summary>Records a statement's effects on current and future prepared statements.</summary>
     internal void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
     {
         (analysis.HasAny(SqlTraits.Ordinary) && !analysis.HasAny(SqlTraits.Dml) ? _scope : Scope)?.OnStatement(
@@ -85,11 +87,11 @@ internal sealed class StatementRelay(ClientSession session)
                     : default
             )
         : ClientStatements.HasUnnamedBody && _deallocateTarget is null
-            ? _unnamedAnalysis.Get(ClientStatements.Unnamed, session.LexerRules, session.SchemaEffects)
+            ? _unnamedAnalysis.Get(ClientStatements.UnnamedBody, session.LexerRules, session.SchemaEffects)
         : _unnamedAnalysis.Last;
 
     /// <summary>The client has reached its limit for prepared statements.</summary>
-    internal bool IsFull => ClientStatements.Size >= StatementLimits.MaxTotalBytes;
+    internal bool IsFull => ClientStatements.SizeInBytes >= StatementLimits.MaxTotalBytes;
 
     /// <summary>Records an ALTER or DROP. It only matters to clients that accept a server's old copies.</summary>
     internal void OnSchemaChanged()
@@ -99,7 +101,7 @@ internal sealed class StatementRelay(ClientSession session)
     }
 
     /// <summary>
-    /// The replacement for a message depends on an earlier one that the server has not answered. Only a Parse needs
+    /// Returns true if the message must wait, because its rewrite depends on an unanswered request. Only a Parse needs
     /// <paramref name="afterName"/>.
     /// </summary>
     internal bool DeferIfDependent(
@@ -349,8 +351,8 @@ internal sealed class StatementRelay(ClientSession session)
         var isReplaced = _deallocateTarget is not null;
         if (isReplaced)
         {
-            byte[] other = [.. Deallocation.PlaceholderSql, 0, 0, 0];
-            afterName = other;
+            byte[] placeholderBody = [.. Deallocation.PlaceholderSql, 0, 0, 0];
+            afterName = placeholderBody;
             StatementHeader.WriteParse(server.Connection!, [], afterName);
         }
 
@@ -392,8 +394,8 @@ internal sealed class StatementRelay(ClientSession session)
     }
 
     /// <summary>
-    /// Prepares the server for a Bind or Describe, and notes it. Returns the name to send instead of the client's;
-    /// empty if the message can be sent as it is.
+    /// Prepares the server for a Bind or Describe, and records the request. Returns the name to send instead of the
+    /// client's; empty if the message can be sent as it is.
     /// </summary>
     /// <param name="bind">The body of a Bind.</param>
     internal ReadOnlySpan<byte> HandleBindOrDescribe(
@@ -483,7 +485,7 @@ internal sealed class StatementRelay(ClientSession session)
                 ClientStatements.MarkUnnamedUsedInBatch();
 
             RecordAliasExecution(server, analysis.StatementReferences);
-            var sql = ClientStatements.HasUnnamedBody ? ClientStatements.Unnamed : default;
+            var sql = ClientStatements.HasUnnamedBody ? ClientStatements.UnnamedBody : default;
             StatementRecorder.OnStatementSent(session, server, analysis, sql, bind, isBound: true);
         }
 

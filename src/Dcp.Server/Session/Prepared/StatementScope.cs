@@ -14,19 +14,19 @@ internal sealed class StatementScope(ClientSession session)
     private ParseSettings _current = ParseSettings.Defaults;
 
     /// <summary>The parameters from which <see cref="_current"/> was made; null if it is out of date.</summary>
-    private ParameterValues? _source;
+    private ParameterValues? _sourceParameters;
 
     /// <summary>The settings that the present transaction has changed.</summary>
     private ParameterValues _localSettings = ParameterValues.Empty;
 
-    /// <summary>One of them is a value for constants, and its statement may not have run yet.</summary>
-    private bool _isPending;
+    /// <summary>A changed setting affects how literals are read, and its SET may not have run yet.</summary>
+    private bool _hasPendingLiteralSetting;
 
     /// <summary>Unknown settings hold until the end of the transaction.</summary>
-    private bool _isUnknown;
+    private bool _hasUnknownSettings;
 
     /// <summary>The <see cref="LogicalClock"/> of the client's first temporary object; 0 before it.</summary>
-    private long _temporarySince;
+    private long _firstTempObjectAt;
 
     private StatementTable Table => session.Host.Statements;
 
@@ -35,11 +35,11 @@ internal sealed class StatementScope(ClientSession session)
     {
         get
         {
-            if (_isPending && session.Lease.Server is { Replies.IsBusy: false } server)
+            if (_hasPendingLiteralSetting && session.Lease.Server is { Replies.IsBusy: false } server)
                 ApplyReportedValues(server);
-            if (!ReferenceEquals(_source, session.Parameters))
+            if (!ReferenceEquals(_sourceParameters, session.Parameters))
                 _current = _current.Refresh(this, static (scope, name) => scope.GetValue(name));
-            _source = session.Parameters;
+            _sourceParameters = session.Parameters;
             return _current;
         }
     }
@@ -55,10 +55,10 @@ internal sealed class StatementScope(ClientSession session)
     /// <param name="isParse">The next message prepares a named statement.</param>
     internal bool AwaitsSettings(ServerConnection server, bool isParse)
     {
-        if (_isPending && !server.Replies.IsBusy)
+        if (_hasPendingLiteralSetting && !server.Replies.IsBusy)
             ApplyReportedValues(server);
 
-        return (_isPending || (isParse && session.StateTracker is { ScopeVersion: > 0 }))
+        return (_hasPendingLiteralSetting || (isParse && session.StateTracker is { ScopeVersion: > 0 }))
             && server.Replies.HasEarlierBatch;
     }
 
@@ -98,7 +98,7 @@ internal sealed class StatementScope(ClientSession session)
     {
         if (session.StateTracker is { } tracker && (tracker.Pins & StateEffects.TempObjects) != 0)
             RecordTempObject();
-        return copy.ParsedAt >= Math.Max(clientStatement.PreparedAt, _temporarySince)
+        return copy.ParsedAt >= Math.Max(clientStatement.PreparedAt, _firstTempObjectAt)
             && clientStatement.RunSettings is { } settings
             && (
                 clientStatement.Dependencies == ParseDependencies.None
@@ -141,7 +141,7 @@ internal sealed class StatementScope(ClientSession session)
                 RecordSet(step, bind);
             else if (
                 step.Kind is StepKind.End or StepKind.RollbackToSavepoint
-                || (step.Kind == StepKind.Begin && _isPending)
+                || (step.Kind == StepKind.Begin && _hasPendingLiteralSetting)
             )
                 ForgetLocal(step.Kind);
         }
@@ -153,8 +153,8 @@ internal sealed class StatementScope(ClientSession session)
     internal void OnTransactionEnded()
     {
         if (_localSettings.Count > 0)
-            (_localSettings, _source) = (ParameterValues.Empty, null);
-        _isUnknown = _isPending = false;
+            (_localSettings, _sourceParameters) = (ParameterValues.Empty, null);
+        _hasUnknownSettings = _hasPendingLiteralSetting = false;
     }
 
     private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
@@ -164,7 +164,8 @@ internal sealed class StatementScope(ClientSession session)
     private Statement? FindShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parsedWith)
     {
         var (mask, current) = (ParseSettings.GetMask(dependencies), Current);
-        var isKnown = !_isUnknown && !_isPending && session.StateTracker is not { ScopeVersion: > 0 };
+        var isKnown =
+            !_hasUnknownSettings && !_hasPendingLiteralSetting && session.StateTracker is not { ScopeVersion: > 0 };
         // An unknown search_path does no harm: PostgreSQL notices another one, and dcp notices other columns.
         if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !isKnown))
             return null;
@@ -181,12 +182,12 @@ internal sealed class StatementScope(ClientSession session)
 
     /// <summary>
     /// PostgreSQL analyzes all statements again after a session's first temporary object. On a server, another client
-    /// may have created the first.
+    /// may already have created one.
     /// </summary>
     private void RecordTempObject()
     {
-        if (_temporarySince == 0)
-            _temporarySince = LogicalClock.Next();
+        if (_firstTempObjectAt == 0)
+            _firstTempObjectAt = LogicalClock.Next();
     }
 
     private void RecordSet(in SessionStep step, ReadOnlySpan<byte> bind)
@@ -197,19 +198,19 @@ internal sealed class StatementScope(ClientSession session)
             return;
 
         if (name is not null && !step.IsUncertain && step.Value.GetText(bind, rules) is { } value)
-            (_localSettings, _source) = (_localSettings.With(name, value), null);
+            (_localSettings, _sourceParameters) = (_localSettings.With(name, value), null);
         else if (name is null || !AffectsNameLookup(name))
-            _isUnknown = true;
-        _isPending |= name is not null && !AffectsNameLookup(name);
+            _hasUnknownSettings = true;
+        _hasPendingLiteralSetting |= name is not null && !AffectsNameLookup(name);
     }
 
     /// <summary>Handles a statement after which the earlier settings may or may not hold.</summary>
     private void ForgetLocal(StepKind kind)
     {
         foreach (var (name, _) in _localSettings.Items)
-            _isUnknown |= !AffectsNameLookup(name);
+            _hasUnknownSettings |= !AffectsNameLookup(name);
         if (kind != StepKind.Begin)
-            (_localSettings, _source) = (ParameterValues.Empty, null);
+            (_localSettings, _sourceParameters) = (ParameterValues.Empty, null);
     }
 
     /// <summary>Takes the values that the server has reported, because a SET may give only part of one.</summary>
@@ -221,7 +222,7 @@ internal sealed class StatementScope(ClientSession session)
                 _localSettings = _localSettings.With(name, value);
         }
 
-        (_isPending, _source) = (false, null);
+        (_hasPendingLiteralSetting, _sourceParameters) = (false, null);
     }
 
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>

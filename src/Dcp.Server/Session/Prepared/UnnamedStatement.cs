@@ -8,21 +8,21 @@ namespace Dcp.Server.Session;
 internal static class UnnamedStatement
 {
     /// <summary>Gives the server this client's unnamed statement, or none if the client has none.</summary>
-    internal static void Ensure(ServerConnection server, ClientStatements client)
+    internal static void Ensure(ServerConnection server, ClientStatements clientStatements)
     {
-        if (server.Statements.HasUnnamedFor(client))
+        if (server.Statements.HasUnnamedFor(clientStatements))
             return;
-        if (client.HasUnnamedBody)
+        if (clientStatements.HasUnnamedBody)
         {
-            server.Statements.SetUnnamed(client);
-            StatementHeader.WriteParse(server.Connection!, [], client.Unnamed);
+            server.Statements.SetUnnamed(clientStatements);
+            StatementHeader.WriteParse(server.Connection!, [], clientStatements.UnnamedBody);
             server.Replies.OnSent(
                 new PendingRequest
                 {
                     Request = Request.Parse,
                     IsInternal = true,
-                    UnnamedOwner = client,
-                    UnnamedVersion = client.UnnamedVersion,
+                    UnnamedOwner = clientStatements,
+                    UnnamedVersion = clientStatements.UnnamedVersion,
                 }
             );
         }
@@ -36,15 +36,15 @@ internal static class UnnamedStatement
                 {
                     Request = Request.Close,
                     IsInternal = true,
-                    UnnamedOwner = client,
+                    UnnamedOwner = clientStatements,
                 }
             );
         }
     }
 
-    internal static void Describe(ServerConnection server, ClientStatements client)
+    internal static void Describe(ServerConnection server, ClientStatements clientStatements)
     {
-        Ensure(server, client);
+        Ensure(server, clientStatements);
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, []);
         server.Replies.OnSent(
             new PendingRequest
@@ -56,6 +56,6 @@ internal static class UnnamedStatement
         );
     }
 
-    internal static long GetShape(ServerConnection server, ClientStatements client) =>
-        server.Statements.HasUnnamedFor(client) ? server.Statements.UnnamedShape : ResultShape.Unknown;
+    internal static long GetShape(ServerConnection server, ClientStatements clientStatements) =>
+        server.Statements.HasUnnamedFor(clientStatements) ? server.Statements.UnnamedShape : ResultShape.Unknown;
 }

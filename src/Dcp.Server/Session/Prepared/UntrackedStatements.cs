@@ -16,7 +16,7 @@ internal sealed class UntrackedStatements
         SqlAnalysis
     >(StatementName.Comparer).GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    /// <summary>The default for all other statements.</summary>
+    /// <summary>Finds a statement's analysis; the default value if it is not recorded.</summary>
     internal SqlAnalysis Find(ReadOnlySpan<byte> name) => _byName.TryGetValue(name, out var found) ? found : default;
 
     internal void Add(ReadOnlySpan<byte> name, in SqlAnalysis analysis)

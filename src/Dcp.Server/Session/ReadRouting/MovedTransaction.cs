@@ -9,9 +9,9 @@ namespace Dcp.Server.Session;
 /// leaves the primary if its first statement declares it read-only, and a standby if it needs the primary after all.
 /// The client notices nothing of this.
 /// </summary>
-/// <param name="Sql">The statements that begin it.</param>
+/// <param name="BeginSql">The statements that begin it.</param>
 /// <param name="Status">The status that the client knows.</param>
-internal sealed record MovedTransaction(string Sql, TransactionStatus Status = TransactionStatus.InTransaction)
+internal sealed record MovedTransaction(string BeginSql, TransactionStatus Status = TransactionStatus.InTransaction)
 {
     /// <summary>
     /// Ends the empty transaction on the primary. The next request then waits for another server, even if this one
@@ -27,12 +27,12 @@ internal sealed record MovedTransaction(string Sql, TransactionStatus Status = T
     }
 
     /// <summary>
-    /// Begins the transaction on its new server. If a standby fails to, the client has no server afterwards, and the
-    /// primary is next. False if the session has ended.
+    /// Begins the transaction on its new server. If that fails on a standby, the server is discarded and the
+    /// transaction goes to the primary. False if the session has ended.
     /// </summary>
     internal async Task<bool> BeginAsync(ClientSession session, ServerConnection server)
     {
-        var error = await ServerQuery.RunAsync(server, Sql);
+        var error = await ServerQuery.RunAsync(server, BeginSql);
         if (error is null && await TransactionReplay.TrySetStatusAsync(server, Status))
         {
             session.ReadRouter!.OnTransactionMoved();

@@ -7,7 +7,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Decides whether the next request may go to a standby. Used when a client needs a server, so the request is never in
-/// the middle of a transaction. In doubt it may not.
+/// the middle of a transaction. When in doubt, the request goes to the primary.
 /// </summary>
 internal ref struct ReadClassifier
 {
@@ -74,8 +74,8 @@ internal ref struct ReadClassifier
                     return route ?? RouteReason.Write;
                 case FrontendCode.Bind
                     when isParsed
-                        && StatementHeader.TryRead(type, body, out var bound)
-                        && bound.Name.SequenceEqual(parsedName):
+                        && StatementHeader.TryRead(type, body, out var bindHeader)
+                        && bindHeader.Name.SequenceEqual(parsedName):
                 case FrontendCode.Execute or FrontendCode.Close or FrontendCode.Describe or FrontendCode.Flush:
                     break;
                 case FrontendCode.Parse or FrontendCode.Bind:
@@ -99,16 +99,16 @@ internal ref struct ReadClassifier
     /// The next request declares its transaction read-only, by a SET TRANSACTION and nothing else, and in a way that
     /// standbys support.
     /// </summary>
-    /// <param name="rest">Stands before the request.</param>
+    /// <param name="rest">A cursor at the start of the request.</param>
     internal static bool DeclaresReadOnly(ClientSession session, MessageCursor rest) =>
         rest.TryRead(out var type, out var body)
         && TransactionStart.ParseSet(RequestSql.Get(session, type, body)) is { IsReadOnly: true, IsSerializable: false }
-        && TrySkip(type, ref rest);
+        && TrySkipToExecute(type, ref rest);
 
     /// <summary>
     /// Skips the further messages for a statement of the extended protocol. False if the client does not run it now.
     /// </summary>
-    private static bool TrySkip(FrontendCode type, ref MessageCursor rest)
+    private static bool TrySkipToExecute(FrontendCode type, ref MessageCursor rest)
     {
         while (type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe)
         {
@@ -159,7 +159,7 @@ internal ref struct ReadClassifier
         if (!analysis.IsStandbyRead)
             return RouteReason.Function;
 
-        return _router.StandbyReads.RejectedReads.Contains(sql) ? RouteReason.Rejected : RouteReason.Standby;
+        return _router.Standbys.RejectedReads.Contains(sql) ? RouteReason.Rejected : RouteReason.Standby;
     }
 
     /// <summary>
@@ -167,19 +167,19 @@ internal ref struct ReadClassifier
     /// </summary>
     private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart start, MessageCursor rest)
     {
-        if (!TrySkip(type, ref rest))
+        if (!TrySkipToExecute(type, ref rest))
             return RouteReason.Transaction;
-        var isAlone = type == FrontendCode.Query;
+        var isWholeRequest = type == FrontendCode.Query;
         var afterSync = rest;
-        if (!isAlone && afterSync.TryRead(out var next, out _) && next == FrontendCode.Sync)
+        if (!isWholeRequest && afterSync.TryRead(out var next, out _) && next == FrontendCode.Sync)
         {
-            isAlone = true;
+            isWholeRequest = true;
             rest = afterSync;
         }
 
         if (DeclaresReadOnly(_session, rest))
             return RouteReason.Standby;
-        _undeclaredTransaction = isAlone ? start : null;
+        _undeclaredTransaction = isWholeRequest ? start : null;
         return RouteReason.Transaction;
     }
 }

@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 internal sealed class ReadHistory(SessionHost host)
 {
     /// <summary>
-    /// The host of the client's last server, with the last time of its use, and that of other hosts (timestamps). A
+    /// The host that the client used last, when it did, and when it last used any other host (timestamps). A
     /// CockroachDB cluster is one host for all requests except follower reads.
     /// </summary>
     private object? _lastHost;
@@ -21,8 +21,8 @@ internal sealed class ReadHistory(SessionHost host)
 
     internal long LastWriteAt { get; private set; } = ReplayProgress.Never;
 
-    /// <summary>The last write of the client, or of another one with its name.</summary>
-    /// <param name="now">The response while one of them may be writing.</param>
+    /// <summary>The time of the last write by this client, or by another with the same dcp.session.</summary>
+    /// <param name="now">Returned while one of these clients may be writing.</param>
     internal long GetLastWriteAt(int slot, long now) =>
         slot < 0 ? LastWriteAt
         // During a takeover, clients of the other process may write under the same name.
@@ -35,7 +35,7 @@ internal sealed class ReadHistory(SessionHost host)
 
     /// <summary>
     /// Counts the client as a writer of this name until <see cref="OnLeaseEnded"/>, which may be long after the
-    /// response to its commit. -1 ends that.
+    /// response to its commit. A slot of -1 stops counting it.
     /// </summary>
     internal void SetWriterSlot(int slot, long now)
     {

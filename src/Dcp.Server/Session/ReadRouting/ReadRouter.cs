@@ -19,7 +19,7 @@ internal sealed class ReadRouter
 
     private readonly ClientSession _session;
     private readonly Pool _primaryPool;
-    private readonly PoolReadRouting _poolReads;
+    private readonly PoolReadRouting _poolRouting;
     private readonly ReadHistory _history;
 
     /// <summary>The pool and the host of the client's standby; null if it has none yet.</summary>
@@ -48,8 +48,8 @@ internal sealed class ReadRouter
     /// The values of <see cref="Lease.RequestNumber"/> for the request that the standby was chosen for, and for the
     /// last one that has passed the <see cref="StandbyGuard"/>.
     /// </summary>
-    private int? _selectedRequest;
-    private int? _approvedRequest;
+    private int? _selectedRequestNumber;
+    private int? _approvedRequestNumber;
 
     /// <summary>The request that a standby runs in the relay, until its response belongs to the client.</summary>
     private RequestRetry? _relayedRetry;
@@ -58,8 +58,8 @@ internal sealed class ReadRouter
     {
         _session = session;
         _primaryPool = Pool = session.Pool!;
-        StandbyReads = ReadStandbys.GetOrCreate(_primaryPool.Database, session.Host.Pools);
-        _poolReads = StandbyReads.GetOrCreate(_primaryPool);
+        Standbys = ReadStandbys.GetOrCreate(_primaryPool.Database, session.Host.Pools);
+        _poolRouting = Standbys.GetOrCreate(_primaryPool);
         _history = new ReadHistory(session.Host);
         Transaction = new StandbyTransaction(session);
         Selector = new StandbySelector(session, this, _history);
@@ -75,7 +75,7 @@ internal sealed class ReadRouter
 
     internal bool IsOnStandby => !ReferenceEquals(Pool, _primaryPool);
 
-    internal ReadStandbys StandbyReads { get; }
+    internal ReadStandbys Standbys { get; }
 
     internal StandbySelector Selector { get; }
 
@@ -107,7 +107,7 @@ internal sealed class ReadRouter
     /// <summary>The primary can run the request that the client's standby has.</summary>
     internal bool CanFallBack =>
         Selector.UsesFollowerReads
-            ? _selectedRequest == _session.Lease.RequestNumber && !_beginsBlock
+            ? _selectedRequestNumber == _session.Lease.RequestNumber && !_beginsBlock
             : Transaction.CanFallBack;
 
     /// <summary>The client's settings for its reads, as on the primary. A standby may have other defaults.</summary>
@@ -125,7 +125,7 @@ internal sealed class ReadRouter
     }
 
     /// <summary>
-    /// Creates the route for a client. Null if all its requests go to the primary, or to the hosts of its entry.
+    /// Creates the router for a client. Null if all its requests go to the primary, or to the hosts of its entry.
     /// </summary>
     /// <param name="isNew">The client has just logged in, and has run nothing.</param>
     internal static ReadRouter? Create(ClientSession session, bool isNew) =>
@@ -138,10 +138,10 @@ internal sealed class ReadRouter
     internal void OnTransactionMoved() => MovedTransaction = null;
 
     /// <summary>Lets the next request go to the client's standby.</summary>
-    internal void ApproveRequest() => _approvedRequest = _session.Lease.RequestNumber;
+    internal void ApproveRequest() => _approvedRequestNumber = _session.Lease.RequestNumber;
 
-    /// <summary>Takes back the count of a request that gets another route.</summary>
-    internal void UndoCount(RouteReason route) => _poolReads.Record(_session.Reactor.Index, route, -1);
+    /// <summary>Decrements a route's counter, because the request is rerouted.</summary>
+    internal void UndoCount(RouteReason route) => _poolRouting.Record(_session.Reactor.Index, route, -1);
 
     /// <summary>Sends the next request to the primary, because a standby cannot run it.</summary>
     /// <param name="moved">Its transaction, if that has begun before it.</param>
@@ -172,9 +172,12 @@ internal sealed class ReadRouter
         _forcedReason = null;
         // A statement that a standby has refused or not completed may be a write.
         _isRead = route is RouteReason.ReadYourWrites or RouteReason.Lag;
-        _poolReads.Record(_session.Reactor.Index, route);
+        _poolRouting.Record(_session.Reactor.Index, route);
         Pool = standby is null ? _primaryPool : JoinStandby(standby);
-        (_selectedRequest, _approvedRequest) = (MovedTransaction is null ? _session.Lease.RequestNumber : null, null);
+        (_selectedRequestNumber, _approvedRequestNumber) = (
+            MovedTransaction is null ? _session.Lease.RequestNumber : null,
+            null
+        );
         return true;
     }
 
@@ -199,8 +202,8 @@ internal sealed class ReadRouter
     {
         if (IsOnStandby)
         {
-            // The request for which the standby was chosen has been inspected then.
-            if (server.Replies.IsBusy || IsApproved || _selectedRequest == _session.Lease.RequestNumber)
+            // The request for which the standby was chosen was already inspected during that choice.
+            if (server.Replies.IsBusy || IsApproved || _selectedRequestNumber == _session.Lease.RequestNumber)
                 return;
 
             Transaction.Inspect(request, server.Replies.Status);
@@ -225,12 +228,12 @@ internal sealed class ReadRouter
     internal bool RequiresGuard(ServerConnection server) =>
         !IsApproved
         && (
-            _selectedRequest == _session.Lease.RequestNumber
+            _selectedRequestNumber == _session.Lease.RequestNumber
                 ? !server.IsLagVerified && Transaction.TakesSnapshot
                 : Transaction.TakesSnapshot || (Transaction.NeedsPrimary && Transaction.CanFallBack)
         );
 
-    private bool IsApproved => Selector.UsesFollowerReads || _approvedRequest == _session.Lease.RequestNumber;
+    private bool IsApproved => Selector.UsesFollowerReads || _approvedRequestNumber == _session.Lease.RequestNumber;
 
     /// <summary>Keeps a copy of a read for the primary, in case the standby does not run it.</summary>
     internal void CopyRead(ServerConnection server, ClientRequest request)
@@ -245,7 +248,7 @@ internal sealed class ReadRouter
         StandbyGuard.GetRejection(this, server, sql, analysis);
 
     /// <summary>Records that dcp rejects a statement. The client may then try it again on the primary.</summary>
-    internal void OnRejected(ErrorFields rejection) => NeedsPrimary |= StandbyGuard.IsForStandby(rejection);
+    internal void OnRejected(ErrorFields rejection) => NeedsPrimary |= StandbyGuard.IsStandbyOnlyRejection(rejection);
 
     /// <summary>
     /// Holds the response of a standby until it is clear that it belongs to the client; then null. NeedInput: more of
@@ -303,7 +306,7 @@ internal sealed class ReadRouter
             && (route != RouteReason.Lag || TryAcquirePrimarySlot())
         )
         {
-            _poolReads.Record(_session.Reactor.Index, route);
+            _poolRouting.Record(_session.Reactor.Index, route);
             _isRead = true;
             return false;
         }
@@ -311,7 +314,7 @@ internal sealed class ReadRouter
         // The next request sets the access mode.
         start = start with { IsReadOnly = null };
         Transaction.Adopt(start);
-        MovedTransaction = new MovedTransaction(start.Sql);
+        MovedTransaction = new MovedTransaction(start.BeginSql);
         return true;
     }
 
@@ -352,7 +355,7 @@ internal sealed class ReadRouter
         if (mayHaveWritten)
             _history.SetWriterSlot(Settings.SessionSlot, now);
         _history.OnLeaseEnded(
-            Selector.UsesFollowerReads && !IsOnStandby ? StandbyReads : server.TargetState,
+            Selector.UsesFollowerReads && !IsOnStandby ? Standbys : server.TargetState,
             mayHaveWritten,
             now
         );
@@ -422,7 +425,7 @@ internal sealed class ReadRouter
     /// Acquires a slot among the reads on the primary. There is no limit if standbys can never be used.
     /// </summary>
     private bool TryAcquirePrimarySlot() =>
-        _hasPrimarySlot || Selector.IsLagUnavailable || (_hasPrimarySlot = _poolReads.TryAcquirePrimarySlot());
+        _hasPrimarySlot || Selector.IsLagUnavailable || (_hasPrimarySlot = _poolRouting.TryAcquirePrimarySlot());
 
     private Pool JoinStandby(TargetState standby)
     {
@@ -431,7 +434,7 @@ internal sealed class ReadRouter
         LeaveStandby();
         _standby = standby;
         standby.Lag.AddReader(1);
-        return _standbyPool = StandbyReads.Join(_primaryPool, standby);
+        return _standbyPool = Standbys.Join(_primaryPool, standby);
     }
 
     private void LeaveStandby()
@@ -444,7 +447,7 @@ internal sealed class ReadRouter
     private void ReleasePrimarySlot()
     {
         if (_hasPrimarySlot)
-            _poolReads.PrimaryReadLimit.Release();
+            _poolRouting.PrimaryReadLimit.Release();
         _hasPrimarySlot = false;
     }
 }

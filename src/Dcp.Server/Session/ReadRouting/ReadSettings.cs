@@ -7,13 +7,13 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// A client's settings for its reads, which follow it like all others: <c>dcp.reads</c> chooses a route for all of its
-/// requests, clients with the same <c>dcp.session</c> see each other's writes, and <c>dcp.min_position</c> is a
-/// position in the log that the client's reads must include.
+/// A client's settings for its reads, which are tracked like any other setting: <c>dcp.reads</c> chooses a route for
+/// all of its requests, clients with the same <c>dcp.session</c> see each other's writes, and <c>dcp.min_position</c>
+/// is a WAL position that the client's reads must include.
 /// </summary>
 /// <param name="SessionSlot">Index in <see cref="SharedWriteTimes"/>; -1 for none.</param>
-/// <param name="MinPosition">The minimum position; 0 for none. No standby has the highest number, which stands for an
-/// unreadable position.</param>
+/// <param name="MinPosition">The minimum position; 0 for none. An invalid position becomes the maximum value, which no
+/// standby reaches.</param>
 internal sealed record ReadSettings(int SessionSlot, ulong MinPosition)
 {
     private const string MinPositionSetting = "dcp.min_position";
@@ -59,19 +59,19 @@ internal sealed record ReadSettings(int SessionSlot, ulong MinPosition)
     /// </summary>
     internal static ErrorFields? GetRejection(ReadOnlySpan<byte> sql)
     {
-        SqlLexer reader = new(sql);
-        if (!reader.Read() || !reader.Is("set"u8) || !reader.Read())
+        SqlLexer lexer = new(sql);
+        if (!lexer.Read() || !lexer.Is("set"u8) || !lexer.Read())
             return null;
-        if (reader.Is("session"u8) || reader.Is("local"u8))
-            reader.Read();
-        if (!reader.IsNamed("dcp"u8) || !reader.Read() || !reader.IsSymbol('.') || !reader.Read() || !reader.IsName)
+        if (lexer.Is("session"u8) || lexer.Is("local"u8))
+            lexer.Read();
+        if (!lexer.IsNamed("dcp"u8) || !lexer.Read() || !lexer.IsSymbol('.') || !lexer.Read() || !lexer.IsName)
             return null;
-        var name = $"dcp.{reader.Name}";
-        // Behind the equals sign or TO.
-        reader.Read();
-        reader.Read();
-        var value = Encoding.UTF8.GetString(reader.Token);
-        if (value.Length == 0 || reader.Is("default"u8))
+        var name = $"dcp.{lexer.Name}";
+        // Skips the equals sign or TO.
+        lexer.Read();
+        lexer.Read();
+        var value = Encoding.UTF8.GetString(lexer.Token);
+        if (value.Length == 0 || lexer.Is("default"u8))
             return null;
         return name switch
         {
@@ -83,7 +83,7 @@ internal sealed record ReadSettings(int SessionSlot, ulong MinPosition)
                 name,
                 value,
                 "The value must be a WAL position such as 16/B374D848. "
-                    + $"SHOW {WalPositionRequest.Setting} returns it in the session that did the write."
+                    + $"SHOW {WalPositionRequest.SettingName} returns it in the session that did the write."
             ),
             _ => ErrorFields.Create(
                 "ERROR",

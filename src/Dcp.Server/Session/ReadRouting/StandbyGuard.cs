@@ -6,8 +6,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Stands between a request and a server on a standby that the client already has. The request waits until the standby
-/// has the latest commits, or moves to the primary with its transaction, or is refused.
+/// Checks a request before it is sent to a standby server that the client already holds. The request waits until the
+/// standby has the latest commits, or moves to the primary with its transaction, or is refused.
 /// </summary>
 internal static class StandbyGuard
 {
@@ -49,9 +49,9 @@ internal static class StandbyGuard
     }
 
     /// <summary>
-    /// The error for a statement that dcp refuses: one with an invalid setting of dcp's own, or one in a transaction
-    /// that cannot move, which a standby would run although it must not. Null for all others. Also applies to
-    /// statements on the primary.
+    /// The error for a statement that dcp refuses: one with an invalid setting of dcp's own, or one that needs the
+    /// primary, in a transaction that cannot leave its standby. Null for all others. Also applies to statements on the
+    /// primary.
     /// </summary>
     internal static ErrorFields? GetRejection(
         ReadRouter router,
@@ -82,7 +82,7 @@ internal static class StandbyGuard
     }
 
     /// <summary>The primary would have run the rejected statement.</summary>
-    internal static bool IsForStandby(ErrorFields rejection) => rejection.Message == NeedsPrimaryMessage;
+    internal static bool IsStandbyOnlyRejection(ErrorFields rejection) => rejection.Message == NeedsPrimaryMessage;
 
     private static RelayResult FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
     {

@@ -16,15 +16,15 @@ internal enum StandbyReadiness : byte
 }
 
 /// <summary>
-/// Finds a standby that has every commit which a read has to see, and lets the client wait a moment for one. Each need
-/// is a time: that of the read's arrival, or with reads_consistency=session that of the client's last write. One for
-/// each client with reads; on its reactor.
+/// Finds a standby that has every commit which a read has to see, and lets the client wait a moment for one. The
+/// standby must have all commits up to the read's arrival, or with reads_consistency=session up to the client's last
+/// write. One for each client with reads; on its reactor.
 /// </summary>
 internal sealed class StandbySelector(ClientSession session, ReadRouter router, ReadHistory history)
 {
     /// <summary>
     /// With session consistency, each read shows a client newer data, so a busy one would never reach a standby that
-    /// lags. Such a client waits for one once, for this time at most.
+    /// lags. Such a client occasionally waits for a standby to catch up, at most this long.
     /// </summary>
     private static readonly TimeSpan s_longWait = TimeSpan.FromMilliseconds(250);
 
@@ -47,7 +47,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     private bool _takesSnapshot;
     private bool _mayWaitLong;
     private long _lastLongWaitAt = ReplayProgress.Never;
-    private TargetState? _avoided;
+    private TargetState? _avoidedStandby;
     private long _avoidedUntil;
 
     /// <summary>The reads go to any node of a CockroachDB cluster, and see the past.</summary>
@@ -63,7 +63,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
 
     private bool IsStrongConsistency => Config.Consistency != ReadsConsistency.Session;
 
-    /// <summary>Lets the hosts be asked, because the client reads or may soon.</summary>
+    /// <summary>Keeps lag monitoring active, because the client reads or may soon.</summary>
     internal LagMonitor? KeepMonitoring() => _targets.Lag.EnsureMonitoring(session.Reactor.Now);
 
     /// <summary>Records the arrival of a request.</summary>
@@ -81,13 +81,13 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     internal void BeginCheck() => (_linkedAt, _waitStartedAt) = (Now, session.Reactor.Now);
 
     internal void Avoid(TargetState standby) =>
-        (_avoided, _avoidedUntil) = (standby, session.Reactor.Now + ToTicks(s_avoidTime));
+        (_avoidedStandby, _avoidedUntil) = (standby, session.Reactor.Now + ToTicks(s_avoidTime));
 
     internal bool IsUsable(TargetState host) =>
         (UsesFollowerReads || (host.Role is { InRecovery: true } && !host.Lag.Status.IsLagging))
         && host.IsAvailable
         && host.AvoidUntil <= session.Reactor.Now
-        && (!ReferenceEquals(host, _avoided) || session.Reactor.Now > _avoidedUntil);
+        && (!ReferenceEquals(host, _avoidedStandby) || session.Reactor.Now > _avoidedUntil);
 
     /// <summary>
     /// Finds the standby for the present request, or the reason why the primary has to run it. Null if the client has
@@ -136,7 +136,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     }
 
     /// <summary>
-    /// Checks the standby of a server that the client has. If the response is Soon, the client is woken.
+    /// Checks the standby of a server that the client has. After CatchingUp, the client is woken to check again.
     /// </summary>
     /// <param name="canFallBack">The primary can run the request instead. Otherwise it waits up to max_lag.</param>
     internal StandbyReadiness Check(ServerConnection server, bool canFallBack)
@@ -172,7 +172,8 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     }
 
     /// <summary>
-    /// The nearest standby is better, and then the one with fewer clients. A client stays if that is as even.
+    /// The nearest standby is better, and then the one with fewer clients. A client keeps its current standby unless
+    /// moving evens the load.
     /// </summary>
     private static bool IsBetter(TargetState host, TargetState? other, TargetState? current) =>
         other is null
@@ -186,7 +187,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         (2 * host.Lag.ReaderCount) - (ReferenceEquals(host, current) ? 3 : 0);
 
     /// <summary>
-    /// Writes go to this host, and the WAL samples are from another one. The next round changes that.
+    /// Writes go to this host, and the WAL samples are from another one. The next poll corrects that.
     /// </summary>
     private static bool IsOtherPrimary(TargetState host, LagMonitor? monitor) =>
         monitor is { Primary: not null }
@@ -195,14 +196,14 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
 
     private StandbyReadiness GetFollowerReadiness(TargetState host)
     {
-        var needed = Math.Max(
+        var requiredTime = Math.Max(
             history.GetLastWriteAt(router.Settings.SessionSlot, _arrivedAt),
             history.GetLastSeenElsewhereAt(host)
         );
         return
             router.Settings.MinPosition == 0
-            && router.StandbyReads.FollowerAge is { } age
-            && _arrivedAt - ToTicks(age) > needed
+            && router.Standbys.FollowerAge is { } age
+            && _arrivedAt - ToTicks(age) > requiredTime
             ? StandbyReadiness.Ready
             : StandbyReadiness.Behind;
     }
@@ -215,8 +216,8 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         if (monitor is null || standby.Lag.WalState is not { } wal)
             return StandbyReadiness.Behind;
         var (now, minPosition) = (session.Reactor.Now, router.Settings.MinPosition);
-        var needed = GetRequiredTime(standby, wal, monitor, out var requiredByWrites);
-        if (wal.CaughtUpTo > needed)
+        var requiredTime = GetRequiredTime(standby, wal, monitor, out var requiredByWrites);
+        if (wal.CaughtUpTo > requiredTime)
             return minPosition <= wal.ReplayedLsn || minPosition <= monitor.Primary?.ReplayedLsn
                 ? StandbyReadiness.Ready
                 : StandbyReadiness.Behind;
@@ -226,16 +227,16 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             maxWait = Math.Min(maxWait, ToTicks(Config.CatchUpTimeout));
         if (now >= _waitStartedAt + maxWait || !wal.IsResponsive(now, maxWait) || wal.IsBehind(now, maxWait))
             return StandbyReadiness.Behind;
-        if (monitor.SampledAt > needed)
+        if (monitor.SampledAt > requiredTime)
             return StandbyReadiness.CatchingUp;
         if (monitor.Primary is not { } primary || !primary.IsResponsive(now, maxWait))
             return StandbyReadiness.Behind;
-        primary.RequestPollAfter(needed);
+        primary.RequestPollAfter(requiredTime);
         return StandbyReadiness.CatchingUp;
     }
 
     /// <summary>The time before which the standby has to have every commit.</summary>
-    /// <param name="requiredByWrites">The same without the data that the client has only read.</param>
+    /// <param name="requiredByWrites">The required time for the client's writes alone, ignoring its reads.</param>
     private long GetRequiredTime(TargetState standby, HostWalState wal, LagMonitor monitor, out long requiredByWrites)
     {
         var lastSampleAt = Math.Max(ReplayProgress.Never + 1, monitor.SampledAt) - 1;
@@ -245,10 +246,10 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             return requiredByWrites = _takesSnapshot ? _arrivedAt : Math.Min(_arrivedAt, lastSampleAt);
 
         // Without a primary there are no new WAL samples, and no new commits that dcp could know of.
-        var oldest = _arrivedAt - ToTicks(Config.EffectiveMaxLag);
+        var maxLagCutoff = _arrivedAt - ToTicks(Config.EffectiveMaxLag);
         requiredByWrites = Math.Max(
             history.GetLastWriteAt(router.Settings.SessionSlot, _arrivedAt),
-            monitor.Primary is null ? Math.Min(oldest, lastSampleAt) : oldest
+            monitor.Primary is null ? Math.Min(maxLagCutoff, lastSampleAt) : maxLagCutoff
         );
         return Math.Max(requiredByWrites, history.GetLastSeenElsewhereAt(standby));
     }

@@ -12,11 +12,11 @@ namespace Dcp.Server.Session;
 internal sealed class StandbyTransaction(ClientSession session)
 {
     /// <summary>Limit of the SET LOCAL statements that are kept for a move, in bytes.</summary>
-    private const int MaxLocalsLength = 4096;
+    private const int MaxSetLocalLength = 4096;
 
     /// <summary>The transaction before the next request, and after it.</summary>
-    private State _before;
-    private State _after;
+    private State _beforeRequest;
+    private State _afterRequest;
 
     /// <summary>The value of <see cref="Lease.RequestNumber"/> for that request.</summary>
     private int _requestNumber;
@@ -25,7 +25,7 @@ internal sealed class StandbyTransaction(ClientSession session)
     /// <summary>The client's parameters when the transaction had changed none.</summary>
     private ParameterValues? _parameters;
     private int _statementCount;
-    private bool _endsFirst;
+    private bool _startsWithEnd;
     private bool _hasEnded;
 
     /// <summary>The request takes a new snapshot, which has to have the latest commits.</summary>
@@ -35,7 +35,8 @@ internal sealed class StandbyTransaction(ClientSession session)
     internal bool NeedsPrimary { get; private set; }
 
     /// <summary>Each statement of the transaction takes a snapshot of its own.</summary>
-    internal bool IsReadCommitted => !(_after.Start.IsRepeatableRead ?? session.ReadRouter!.Settings.IsRepeatableRead);
+    internal bool IsReadCommitted =>
+        !(_afterRequest.Start.IsRepeatableRead ?? session.ReadRouter!.Settings.IsRepeatableRead);
 
     /// <summary>The request can run on the primary instead, after <see cref="Restart"/>.</summary>
     internal bool CanFallBack =>
@@ -43,8 +44,11 @@ internal sealed class StandbyTransaction(ClientSession session)
         && (
             _status == TransactionStatus.Idle
             || (
-                (_endsFirst ? !_before.LeavesState : !_before.IsTiedToHost && _status != TransactionStatus.Failed)
-                && _parameters!.Matches(session.Parameters)
+                (
+                    _startsWithEnd
+                        ? !_beforeRequest.LeavesState
+                        : !_beforeRequest.IsTiedToHost && _status != TransactionStatus.Failed
+                ) && _parameters!.Matches(session.Parameters)
             )
         );
 
@@ -54,18 +58,21 @@ internal sealed class StandbyTransaction(ClientSession session)
     internal MovedTransaction? Restart =>
         _status == TransactionStatus.Idle
             ? null
-            : new MovedTransaction(_before.Start.Sql + (_endsFirst ? "" : _before.SetLocalSql), _status);
+            : new MovedTransaction(
+                _beforeRequest.Start.BeginSql + (_startsWithEnd ? "" : _beforeRequest.SetLocalSql),
+                _status
+            );
 
     /// <summary>Records a single statement outside of a transaction block that is known to only read.</summary>
     internal void OnSingleRead()
     {
-        (_before, _after, _status) = (default, default, TransactionStatus.Idle);
+        (_beforeRequest, _afterRequest, _status) = (default, default, TransactionStatus.Idle);
         (TakesSnapshot, NeedsPrimary) = (true, false);
     }
 
     /// <summary>Records a transaction that has begun like this, and comes from the primary.</summary>
     internal void Adopt(TransactionStart start) =>
-        (_before, _requestNumber, _parameters) = (
+        (_beforeRequest, _requestNumber, _parameters) = (
             new State { Start = start },
             session.Lease.RequestNumber,
             session.Parameters
@@ -75,13 +82,18 @@ internal sealed class StandbyTransaction(ClientSession session)
     internal void Inspect(ClientRequest request, TransactionStatus status)
     {
         if (status == TransactionStatus.Idle)
-            _before = default;
+            _beforeRequest = default;
         else if (_requestNumber != session.Lease.RequestNumber)
-            _before = _after;
-        if (_before is { IsTiedToHost: false, SetLocalSql: null })
+            _beforeRequest = _afterRequest;
+        if (_beforeRequest is { IsTiedToHost: false, SetLocalSql: null })
             _parameters = session.Parameters;
-        (_after, _requestNumber, _status, _statementCount) = (_before, session.Lease.RequestNumber, status, 0);
-        TakesSnapshot = NeedsPrimary = _endsFirst = _hasEnded = false;
+        (_afterRequest, _requestNumber, _status, _statementCount) = (
+            _beforeRequest,
+            session.Lease.RequestNumber,
+            status,
+            0
+        );
+        TakesSnapshot = NeedsPrimary = _startsWithEnd = _hasEnded = false;
         if (!TryInspectRequest(request))
             OnUnknownSql();
         TakesSnapshot &= status != TransactionStatus.Failed;
@@ -91,7 +103,7 @@ internal sealed class StandbyTransaction(ClientSession session)
     private bool TryInspectRequest(ClientRequest request)
     {
         ReadOnlySpan<byte> name = default,
-            parsed = default;
+            parsedSql = default;
         for (var messages = request.Messages; messages.TryRead(out var type, out var body); )
         {
             if (type is FrontendCode.Query or FrontendCode.FunctionCall or FrontendCode.Sync)
@@ -103,22 +115,22 @@ internal sealed class StandbyTransaction(ClientSession session)
 
             if (
                 type is not (FrontendCode.Parse or FrontendCode.Bind)
-                || !StatementHeader.TryRead(type, body, out var head)
+                || !StatementHeader.TryRead(type, body, out var header)
             )
                 continue;
             if (type == FrontendCode.Parse)
             {
-                name = head.Name;
-                InspectSql(parsed = body[head.NameEnd..], isExecuted: false);
+                name = header.Name;
+                InspectSql(parsedSql = body[header.NameEnd..], isExecuted: false);
             }
-            else if (!parsed.IsEmpty && head.Name.SequenceEqual(name))
+            else if (!parsedSql.IsEmpty && header.Name.SequenceEqual(name))
             {
-                InspectSql(parsed, isExecuted: true);
+                InspectSql(parsedSql, isExecuted: true);
             }
             else
             {
                 InspectSql(
-                    parsed.IsEmpty || !head.Name.IsEmpty ? RequestSql.Get(session, type, body) : default,
+                    parsedSql.IsEmpty || !header.Name.IsEmpty ? RequestSql.Get(session, type, body) : default,
                     isExecuted: true
                 );
             }
@@ -154,10 +166,10 @@ internal sealed class StandbyTransaction(ClientSession session)
         // SAVEPOINT, FETCH and SHOW take no snapshot.
         var takesSnapshot = !isOrdinary || analysis.HasAny(SqlTraits.Dml | SqlTraits.Query);
         // Preparing a statement only takes the snapshot that REPEATABLE READ keeps.
-        TakesSnapshot |= takesSnapshot && (IsReadCommitted ? isExecuted : !_after.HasSnapshot);
-        _after.HasSnapshot |= analysis.HasAny(SqlTraits.Query);
-        _after.IsTiedToHost |= isExecuted;
-        _after.LeavesState |= isExecuted && (analysis.AllEffects & ~StateEffects.Transient) != 0;
+        TakesSnapshot |= takesSnapshot && (IsReadCommitted ? isExecuted : !_afterRequest.HasSnapshot);
+        _afterRequest.HasSnapshot |= analysis.HasAny(SqlTraits.Query);
+        _afterRequest.IsTiedToHost |= isExecuted;
+        _afterRequest.LeavesState |= isExecuted && (analysis.AllEffects & ~StateEffects.Transient) != 0;
     }
 
     /// <summary>False unless the text only begins or ends the transaction, or sets something until its end.</summary>
@@ -165,34 +177,37 @@ internal sealed class StandbyTransaction(ClientSession session)
     {
         if (TransactionStart.IsTransactionEnd(sql) && analysis.Steps is [{ Kind: StepKind.End }, ..])
         {
-            _endsFirst |= isExecuted && _statementCount == 1;
+            _startsWithEnd |= isExecuted && _statementCount == 1;
             _hasEnded |= isExecuted;
             // AND CHAIN begins another one.
-            _after.HasSnapshot &= !isExecuted;
+            _afterRequest.HasSnapshot &= !isExecuted;
             return analysis.HasAny(SqlTraits.Ordinary);
         }
 
         if ((TransactionStart.Parse(sql) ?? TransactionStart.ParseSet(sql)) is { } modes)
         {
             NeedsPrimary |= modes.IsSerializable || modes.IsReadOnly == false;
-            _after.Start = isExecuted ? _after.Start.With(modes) : _after.Start;
+            _afterRequest.Start = isExecuted ? _afterRequest.Start.With(modes) : _afterRequest.Start;
             return true;
         }
 
         if (analysis.AllEffects != StateEffects.None || !TransactionStart.IsLocalSet(sql, out var statement))
             return false;
-        if (!Ascii.IsValid(statement) || statement.Length + (_after.SetLocalSql?.Length ?? 0) > MaxLocalsLength)
+        if (
+            !Ascii.IsValid(statement)
+            || statement.Length + (_afterRequest.SetLocalSql?.Length ?? 0) > MaxSetLocalLength
+        )
             return false;
         if (isExecuted)
-            _after.SetLocalSql = $"{_after.SetLocalSql};{Encoding.ASCII.GetString(statement)}\n";
+            _afterRequest.SetLocalSql = $"{_afterRequest.SetLocalSql};{Encoding.ASCII.GetString(statement)}\n";
         return true;
     }
 
     private void OnUnknownSql()
     {
-        TakesSnapshot |= IsReadCommitted || !_after.HasSnapshot;
-        _after.IsTiedToHost = true;
-        _after.LeavesState |= _status != TransactionStatus.Failed;
+        TakesSnapshot |= IsReadCommitted || !_afterRequest.HasSnapshot;
+        _afterRequest.IsTiedToHost = true;
+        _afterRequest.LeavesState |= _status != TransactionStatus.Failed;
     }
 
     /// <param name="SetLocalSql">Its SET LOCAL statements, each after a semicolon; null if there are none.</param>

@@ -6,12 +6,12 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// <c>SHOW dcp.position</c>: the position in the primary's log that another client needs to see what this one has
-/// written (<c>SET dcp.min_position</c>). The primary is asked for it in words of its own.
+/// <c>SHOW dcp.position</c>: the WAL position that another client needs to see what this one has
+/// written (<c>SET dcp.min_position</c>). dcp replaces the SHOW with a query that the primary understands.
 /// </summary>
 internal static class WalPositionRequest
 {
-    internal const string Setting = "dcp.position";
+    internal const string SettingName = "dcp.position";
 
     private static ReadOnlySpan<byte> Sql =>
         "SELECT pg_catalog.pg_current_wal_insert_lsn()::pg_catalog.text AS \"dcp.position\""u8;
@@ -21,15 +21,15 @@ internal static class WalPositionRequest
         // Nearly all texts begin with another word.
         if (sql.Length > 1 && (sql[0] | 0x20) is >= 'a' and <= 'z' && (sql[1] | 0x20) != 'h')
             return false;
-        SqlLexer reader = new(sql);
-        return reader.Read()
-            && reader.Is("show"u8)
-            && reader.Read()
-            && reader.IsNamed("dcp"u8)
-            && reader.Read()
-            && reader.IsSymbol('.')
-            && reader.Read()
-            && reader.IsNamed("position"u8);
+        SqlLexer lexer = new(sql);
+        return lexer.Read()
+            && lexer.Is("show"u8)
+            && lexer.Read()
+            && lexer.IsNamed("dcp"u8)
+            && lexer.Read()
+            && lexer.IsSymbol('.')
+            && lexer.Read()
+            && lexer.IsNamed("position"u8);
     }
 
     /// <summary>
@@ -40,7 +40,7 @@ internal static class WalPositionRequest
             ? ErrorFields.Create(
                 "ERROR",
                 SqlState.ActiveTransaction,
-                $"SHOW {Setting} cannot run inside a transaction block",
+                $"SHOW {SettingName} cannot run inside a transaction block",
                 "A transaction's writes have no WAL position until it commits."
             )
             : null;

@@ -12,13 +12,14 @@ namespace Dcp.Server.Session;
 /// back, and it is reset for the next client. On its reactor.
 /// </summary>
 /// <remarks>
-/// Other clients do not wait for that. Statements that commit nothing are canceled for them. Any other finishes outside
+/// If other clients are waiting, statements that commit nothing are canceled. Any other statement finishes outside
 /// the pool, on a detached server.
 /// </remarks>
 internal sealed class AbandonedServer
 {
     /// <summary>
-    /// Limit of bytes that are dropped. A server that sends more notices a closed connection with its next rows.
+    /// Limit of bytes that are dropped. Beyond it the connection is closed, which the server detects when it sends more
+    /// rows.
     /// </summary>
     private const int MaxDroppedBytes = 1024 * 1024;
 
@@ -46,10 +47,10 @@ internal sealed class AbandonedServer
     private readonly bool _runsResetQuery;
 
     /// <inheritdoc cref="DatabaseConfig.CancelsAbandoned"/>
-    private readonly bool? _cancelSetting;
+    private readonly bool? _cancelsAbandoned;
 
     /// <summary>Null if dcp does not see all statements of the client.</summary>
-    private readonly PendingCommit? _commit;
+    private readonly PendingCommit? _pendingCommit;
     private readonly long _abandonedAt;
     private readonly TimeSpan _timeout;
     private (int FinishedCount, long At)? _lastCancel;
@@ -59,8 +60,8 @@ internal sealed class AbandonedServer
     {
         (_host, _server, _abandonedAt) = (session.Host, server, server.Reactor.Now);
         _runsResetQuery = server.Pool.AlwaysRunsResetQuery || session.Mode == PoolMode.Session;
-        _cancelSetting = server.Pool.Database.Config.CancelsAbandoned;
-        _commit = session is { StateTracker: not null, TrackedStatements: not null }
+        _cancelsAbandoned = server.Pool.Database.Config.CancelsAbandoned;
+        _pendingCommit = session is { StateTracker: not null, TrackedStatements: not null }
             ? session.Lease.PendingCommit
             : null;
         _timeout = server.Pool.Settings.AbandonedTimeout;
@@ -143,8 +144,8 @@ internal sealed class AbandonedServer
             if (_timeout > TimeSpan.Zero && HasElapsed(_timeout, _abandonedAt))
                 return CloseReason.AbandonedTimeout;
             var isBlockingClients = HasElapsed(s_minRuntime, _server.LastRequestAt) && AreClientsWaiting;
-            var shouldCancel = _cancelSetting
-                ?? (isBlockingClients && _commit?.IsPossible(_server.Replies.Status) == false);
+            var shouldCancel = _cancelsAbandoned
+                ?? (isBlockingClients && _pendingCommit?.IsPossible(_server.Replies.Status) == false);
             if (shouldCancel && _server.Replies.IsBusy && IsCancelDue)
             {
                 _lastCancel = (_drainer.FinishedCount, _server.Reactor.Now);
@@ -165,7 +166,7 @@ internal sealed class AbandonedServer
                 connection.ShutdownOutput();
             }
 
-            using Deadline check = new(signal, s_checkInterval);
+            using Deadline nextCheck = new(signal, s_checkInterval);
             await signal.WaitAsync();
         }
     }
@@ -192,7 +193,7 @@ internal sealed class AbandonedServer
 
     /// <summary>Clients of the server's pool wait, or those of another pool at a shared limit.</summary>
     private bool AreClientsWaiting =>
-        _server.Pool.WithLock(static state => state.WaitingCount > 0)
+        _server.Pool.WithLock(static scheduler => scheduler.WaitingCount > 0)
         || _server.Pool.Constraints.IsAnyLimitContended(_server.Reactor.Now);
 
     /// <summary>Each request of a pipeline needs a cancel request of its own.</summary>

@@ -15,7 +15,7 @@ namespace Dcp.Server.Session;
 internal partial struct ClientRelay
 {
     /// <summary>False if the message is handled like any other. Unless it is accepted, it stays in the input.</summary>
-    /// <param name="analysis">That of a Query or Parse.</param>
+    /// <param name="analysis">The analysis, if the message is a Query or Parse.</param>
     private bool TryHandleStatement(
         ServerConnection? server,
         StatementRelay statements,
@@ -27,19 +27,19 @@ internal partial struct ClientRelay
         result = RelayResult.Accepted;
         var rest = cursor.Remaining;
         var type = (FrontendCode)rest[0];
-        var deallocated = type == FrontendCode.Query ? analysis.Details?.DeallocatedName : null;
-        if (deallocated is null && !StatementHeader.AppliesTo(rest[0]))
+        var deallocatedName = type == FrontendCode.Query ? analysis.Details?.DeallocatedName : null;
+        if (deallocatedName is null && !StatementHeader.AppliesTo(rest[0]))
             return false;
 
         var length = BinaryPrimitives.ReadInt32BigEndian(rest[1..]);
         if (length < 4 || length > maxLength)
             return false;
-        if (deallocated is not null)
-            return TryHandleDeallocate(server!, statements, deallocated, length, ref cursor, ref result);
+        if (deallocatedName is not null)
+            return TryHandleDeallocate(server!, statements, deallocatedName, length, ref cursor, ref result);
 
         var isComplete = length < rest.Length;
         var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
-        if (!StatementHeader.TryRead(type, body, out var head))
+        if (!StatementHeader.TryRead(type, body, out var header))
         {
             if (!isComplete)
                 result = AwaitName(body);
@@ -47,16 +47,19 @@ internal partial struct ClientRelay
         }
 
         // Data after the single name is an error, which the server reports.
-        var hasTrailingData = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != head.NameEnd;
-        if (head.IsPortal || hasTrailingData || server is { Replies.IsIgnoringRequests: true })
+        var hasTrailingData = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != header.NameEnd;
+        if (header.IsPortal || hasTrailingData || server is { Replies.IsIgnoringRequests: true })
             return false;
 
-        if (!isComplete && LongMessage.ShouldBuffer(type, head.Name, length, statements, hasServer: server is not null))
+        if (
+            !isComplete
+            && LongMessage.ShouldBuffer(type, header.Name, length, statements, hasServer: server is not null)
+        )
             result = BeginLongMessage(type, body, length, ref cursor);
         else if (server is null)
             result = RelayResult.NeedServer;
         else
-            result = HandleStatement(server, statements, analysis, head, length, ref cursor);
+            result = HandleStatement(server, statements, analysis, header, length, ref cursor);
         return true;
     }
 
@@ -126,7 +129,7 @@ internal partial struct ClientRelay
         ServerConnection server,
         StatementRelay statements,
         in SqlAnalysis analysis,
-        scoped in StatementHeader head,
+        scoped in StatementHeader header,
         int length,
         ref RelayCursor cursor
     )
@@ -134,17 +137,17 @@ internal partial struct ClientRelay
         var rest = cursor.Remaining;
         var (type, isComplete) = ((FrontendCode)rest[0], length < rest.Length);
         var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
-        var afterName = body[head.NameEnd..];
+        var afterName = body[header.NameEnd..];
         cursor.Flush();
         if (type == FrontendCode.Parse && statements.TryRejectParse(server, afterName, analysis))
             return SkipMessage(length, ref cursor);
-        if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
+        if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
             return Reject(StatementLimits.MemoryExceeded);
-        if (statements.DeferIfDependent(server, type, head.Name, afterName))
+        if (statements.DeferIfDependent(server, type, header.Name, afterName))
             return RelayResult.NeedResponses;
-        if (statements.HasShapeChanged(server, type, head.Name))
+        if (statements.HasShapeChanged(server, type, header.Name))
         {
-            var statement = statements.ClientStatements.Find(head.Name);
+            var statement = statements.ClientStatements.Find(header.Name);
             RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged, type, statement);
             return SkipMessage(length, ref cursor);
         }
@@ -153,31 +156,31 @@ internal partial struct ClientRelay
         ReadOnlySpan<byte> name = default;
         switch (type)
         {
-            case FrontendCode.Parse when !head.Name.IsEmpty:
-                statements.HandleParse(server, head.Name, afterName);
+            case FrontendCode.Parse when !header.Name.IsEmpty:
+                statements.HandleParse(server, header.Name, afterName);
                 shouldDrop = true;
                 break;
             case FrontendCode.Parse:
                 shouldDrop = statements.HandleUnnamedParse(server, afterName, isComplete, analysis);
                 break;
             case FrontendCode.Close:
-                shouldDrop = !statements.HandleClose(server, head.Name);
+                shouldDrop = !statements.HandleClose(server, header.Name);
                 break;
             case FrontendCode.Bind:
-                name = statements.HandleBindOrDescribe(server, Request.Bind, head.Name, isComplete ? body : default);
+                name = statements.HandleBindOrDescribe(server, Request.Bind, header.Name, isComplete ? body : default);
                 break;
             default:
-                name = statements.HandleBindOrDescribe(server, Request.Describe, head.Name);
+                name = statements.HandleBindOrDescribe(server, Request.Describe, header.Name);
                 break;
         }
 
-        var replaced = name.IsEmpty
+        var replacedLength = name.IsEmpty
             ? 0
-            : MessageScanner.HeaderSize + head.WriteRenamed(server.Connection!, type, length, body, name);
-        var arrived = BeginStreaming(rest, length, forwardsRest: true);
-        var dropped = shouldDrop ? arrived : replaced;
-        cursor.Drop(dropped);
-        cursor.Forward(arrived - dropped);
+            : MessageScanner.HeaderSize + header.WriteRenamed(server.Connection!, type, length, body, name);
+        var arrivedLength = BeginStreaming(rest, length, forwardsRest: true);
+        var droppedLength = shouldDrop ? arrivedLength : replacedLength;
+        cursor.Drop(droppedLength);
+        cursor.Forward(arrivedLength - droppedLength);
         return RelayResult.Accepted;
     }
 }

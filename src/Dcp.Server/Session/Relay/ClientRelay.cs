@@ -43,7 +43,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     /// <summary>The part of a Parse or Bind that has arrived, if it is longer than the input holds.</summary>
     private LongMessage? _longMessage;
 
-    /// <summary>The part of such a long query that has been sent. It is analyzed when it is complete.</summary>
+    /// <summary>
+    /// The part sent so far of a Query that is longer than the input holds. It is analyzed when it is complete.
+    /// </summary>
     private MessageBodyBuffer? _longQuery;
 
     /// <summary>The client's error, after <see cref="RelayResult.ClientViolation"/>.</summary>
@@ -105,8 +107,8 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         || (client.Input.Length > 0 && client.Input[0] != (byte)FrontendCode.Sync);
 
     /// <summary>Handles the client's input, up to the next request that has not been planned.</summary>
-    /// <param name="isBegun">The request at the start of the input has been planned.</param>
-    internal RelayResult Run(ClientSession session, bool isBegun = false)
+    /// <param name="isPlanned">The request at the start of the input has been planned.</param>
+    internal RelayResult Run(ClientSession session, bool isPlanned = false)
     {
         var (server, statements) = (session.Lease.Server, session.TrackedStatements);
         var result = ResumeMessage(session);
@@ -120,7 +122,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
             SqlAnalysis analysis = default;
             if (_scanner.AtBoundary && _discardMode == DiscardMode.None)
             {
-                var isFirst = cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isBegun);
+                var isFirst = cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isPlanned);
                 result =
                     StatementHeader.IsIncomplete(rest, maxLength) ? RelayResult.NeedInput
                     : server is not null && (isFirst || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
@@ -139,11 +141,11 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                     continue;
             }
 
-            if (_scanner.TryReadComplete(rest, out var total))
+            if (_scanner.TryReadComplete(rest, out var messageLength))
             {
                 result = HandleMessage(session, rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength), analysis);
                 if (result is RelayResult.Accepted or RelayResult.Rejected)
-                    Advance(ref cursor, total);
+                    Advance(ref cursor, messageLength);
             }
             else
             {
@@ -285,8 +287,8 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 
         if (server is null)
         {
-            // The client still sends data for a COPY that has failed. PostgreSQL ignores it too. Behind a Sync that
-            // waits, the request that a client wants to cancel would not be found; one with a body is an error.
+            // The client still sends data for a COPY that has failed. PostgreSQL ignores it too. A lone Sync needs no
+            // server either: if it waited, a cancel would miss the request behind it.
             var needsNoServer = request == Request.CopyEnd || (request == Request.Sync && _scanner.BodyLength == 0);
             return needsNoServer ? DiscardMessage(type) : RelayResult.NeedServer;
         }

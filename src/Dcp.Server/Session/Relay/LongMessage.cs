@@ -13,8 +13,8 @@ internal sealed class LongMessage(FrontendCode type, int length)
     internal FrontendCode Type => type;
 
     /// <summary>
-    /// A Parse is collected, an unnamed one so that another server can receive it later, unless it is too long for
-    /// that. A Bind is collected if its parameters say which setting changes, or for how long.
+    /// A named Parse is always collected. An unnamed one is collected for later servers, unless it is too long. A Bind
+    /// is collected if its parameters say which setting changes, or for how long.
     /// </summary>
     internal static bool ShouldBuffer(
         FrontendCode type,
@@ -24,14 +24,14 @@ internal sealed class LongMessage(FrontendCode type, int length)
         bool hasServer
     )
     {
-        var fits = hasServer && length <= StatementLimits.MaxLength;
+        var canBuffer = hasServer && length <= StatementLimits.MaxLength;
         if (type != FrontendCode.Bind)
-            return type == FrontendCode.Parse && (fits || !name.IsEmpty);
+            return type == FrontendCode.Parse && (canBuffer || !name.IsEmpty);
 
         foreach (var step in statements.GetAnalysis(name).Steps)
         {
             if (step.Name.Parameter != 0 || step.Value.Parameter != 0 || step.IsLocal.Parameter != 0)
-                return fits;
+                return canBuffer;
         }
 
         return false;
@@ -49,40 +49,40 @@ internal sealed class LongMessage(FrontendCode type, int length)
     {
         var (server, statements) = (session.Lease.Server, session.TrackedStatements);
         var input = session.Connection.Input;
-        var part = Math.Min(_buffer.RemainingLength, input.Length);
-        _buffer.Add(input[..part]);
-        session.ConsumeInput(part);
+        var partLength = Math.Min(_buffer.RemainingLength, input.Length);
+        _buffer.Add(input[..partLength]);
+        session.ConsumeInput(partLength);
         if (!_buffer.IsComplete)
             return RelayResult.NeedInput;
         if (server is null)
             return RelayResult.NeedServer;
         var body = _buffer.Body;
-        StatementHeader.TryRead(type, body, out var head);
+        StatementHeader.TryRead(type, body, out var header);
         if (statements is null || server.Replies.IsIgnoringRequests)
         {
             server.Replies.OnSent(type == FrontendCode.Parse ? Request.Parse : Request.Bind);
-            head.Write(server.Connection!, type, body, head.Name);
+            header.Write(server.Connection!, type, body, header.Name);
         }
-        else if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
+        else if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
         {
             return RelayResult.ClientViolation;
         }
-        else if (statements.DeferIfDependent(server, type, head.Name, body[head.NameEnd..]))
+        else if (statements.DeferIfDependent(server, type, header.Name, body[header.NameEnd..]))
         {
             return RelayResult.NeedResponses;
         }
         else if (type == FrontendCode.Parse)
         {
-            statements.HandleLongParse(server, head.Name, body[head.NameEnd..]);
+            statements.HandleLongParse(server, header.Name, body[header.NameEnd..]);
         }
-        else if (statements.HasShapeChanged(server, type, head.Name))
+        else if (statements.HasShapeChanged(server, type, header.Name))
         {
             RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
         }
         else
         {
-            var name = statements.HandleBindOrDescribe(server, Request.Bind, head.Name, body);
-            head.Write(server.Connection!, type, body, name.IsEmpty ? head.Name : name);
+            var name = statements.HandleBindOrDescribe(server, Request.Bind, header.Name, body);
+            header.Write(server.Connection!, type, body, name.IsEmpty ? header.Name : name);
         }
 
         Free();

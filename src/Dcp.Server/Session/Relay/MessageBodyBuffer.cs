@@ -11,28 +11,30 @@ internal sealed class MessageBodyBuffer(int length)
     private const int InitialCapacity = 64 * 1024;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(Math.Min(length, InitialCapacity));
-    private int _filled;
+    private int _filledLength;
 
-    internal bool IsComplete => _filled == length;
+    internal bool IsComplete => _filledLength == length;
 
     internal ReadOnlySpan<byte> Body => Filled;
 
-    private Span<byte> Filled => _buffer.AsSpan(0, _filled);
+    private Span<byte> Filled => _buffer.AsSpan(0, _filledLength);
 
-    internal int RemainingLength => length - _filled;
+    internal int RemainingLength => length - _filledLength;
 
     internal void Add(ReadOnlySpan<byte> part)
     {
-        if (_buffer.Length < _filled + part.Length)
+        if (_buffer.Length < _filledLength + part.Length)
         {
-            var larger = ArrayPool<byte>.Shared.Rent(Math.Min(length, Math.Max(2 * _filled, _filled + part.Length)));
+            var larger = ArrayPool<byte>.Shared.Rent(
+                Math.Min(length, Math.Max(2 * _filledLength, _filledLength + part.Length))
+            );
             Body.CopyTo(larger);
             ReturnBuffer();
             _buffer = larger;
         }
 
-        part.CopyTo(_buffer.AsSpan(_filled));
-        _filled += part.Length;
+        part.CopyTo(_buffer.AsSpan(_filledLength));
+        _filledLength += part.Length;
     }
 
     internal void Free()

@@ -61,7 +61,7 @@ internal static class QueryRewriter
         }
 
         session.ConsumeInput(length);
-        session.Counters.Received += length;
+        session.Counters.BytesReceived += length;
         session.Lease.StatementTimer?.OnBytesSent(length);
         session.Lease.OnQueryStarted();
         server.Connection!.Flush();

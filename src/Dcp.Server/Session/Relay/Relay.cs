@@ -12,38 +12,43 @@ namespace Dcp.Server.Session;
 internal static class Relay
 {
     /// <summary>Passes the request that is being intercepted to its server. Later requests wait.</summary>
-    internal static RelayResult SendIntercepted(ClientSession session) => ToServer(session, isBegun: false, null);
+    internal static RelayResult SendIntercepted(ClientSession session) =>
+        ForwardToServer(session, isPlanned: false, null);
 
     /// <summary>Passes the client's input to its server.</summary>
-    /// <param name="isBegun">The first request has been planned, and takes this path.</param>
-    /// <param name="tryBegin">Plans each further request. False if it has to wait.</param>
-    internal static RelayResult ToServer(ClientSession session, bool isBegun, Func<ClientSession, bool>? tryBegin)
+    /// <param name="isPlanned">The first request has been planned, and takes this path.</param>
+    /// <param name="tryPlanNext">Plans each further request. False if it has to wait.</param>
+    internal static RelayResult ForwardToServer(
+        ClientSession session,
+        bool isPlanned,
+        Func<ClientSession, bool>? tryPlanNext
+    )
     {
         var server = session.Lease.Server!;
         var client = session.Connection;
         if (GetObstacle(session, server) is { } obstacle)
             return obstacle;
 
-        var before = client.Input.Length;
+        var inputLengthBefore = client.Input.Length;
         var wasBusy = server.Replies.IsBusy;
         var timer = session.Lease.StatementTimer;
         timer?.OnClientInput(client.Input, isServerIdle: !wasBusy);
-        var result = session.ToServer.Run(session, isBegun);
-        while (result == RelayResult.NextRequest && tryBegin!(session))
-            result = session.ToServer.Run(session, isBegun: true);
+        var result = session.ToServer.Run(session, isPlanned);
+        while (result == RelayResult.NextRequest && tryPlanNext!(session))
+            result = session.ToServer.Run(session, isPlanned: true);
 
-        session.Counters.Received += before - client.Input.Length;
-        timer?.OnBytesSent(before - client.Input.Length);
-        if (session.Lease.PrependedSync is { } prepended && before != client.Input.Length)
+        session.Counters.BytesReceived += inputLengthBefore - client.Input.Length;
+        timer?.OnBytesSent(inputLengthBefore - client.Input.Length);
+        if (session.Lease.PrependedSync is { } prepended && inputLengthBefore != client.Input.Length)
         {
             // Nothing has been flushed, and the error closes the server.
             if (!prepended.IsSent)
                 throw new InvalidOperationException("A request must not run without its client's settings.");
 
-            prepended.OnBytesSent(before - client.Input.Length);
+            prepended.OnBytesSent(inputLengthBefore - client.Input.Length);
         }
 
-        if (!session.Lease.IsIntercepting && before != client.Input.Length)
+        if (!session.Lease.IsIntercepting && inputLengthBefore != client.Input.Length)
             session.Retry?.OnUnrecordedInput();
         server.Connection!.Flush();
         if (!wasBusy && server.Replies.IsBusy)
@@ -82,7 +87,7 @@ internal static class Relay
     /// primary. ServerLost: nothing more can come.
     /// </summary>
     /// <inheritdoc cref="ServerRelay.Run"/>
-    internal static RelayResult ToClient(ClientSession session)
+    internal static RelayResult ForwardToClient(ClientSession session)
     {
         var client = session.Connection;
         var relay = session.ToClient;
@@ -106,12 +111,12 @@ internal static class Relay
         var result = RelayResult.InSync;
         if (!lease.AwaitsNotification || server.Replies.IsBusy)
         {
-            var before = server.Connection!.Input.Length;
+            var inputLengthBefore = server.Connection!.Input.Length;
             var unsent = hasCopy ? client.UnsentBytes : 0;
             result = relay.Run(server, client, session.Statements, isIntercepted);
             if (hasCopy && client.UnsentBytes != unsent)
                 lease.Copy.Invalidate();
-            session.Counters.Sent += before - server.Connection.Input.Length;
+            session.Counters.BytesSent += inputLengthBefore - server.Connection.Input.Length;
             if (relay.QueryCount > 0)
                 lease.OnQueriesCompleted(relay.QueryCount, relay.TransactionCount);
             if (!isIntercepted)

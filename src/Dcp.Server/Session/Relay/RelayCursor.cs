@@ -11,7 +11,7 @@ internal ref struct RelayCursor(ReadOnlySpan<byte> input, Connection? output)
     private readonly ReadOnlySpan<byte> _input = input;
 
     /// <summary>Bytes before this offset have been written or dropped.</summary>
-    private int _written;
+    private int _writtenOffset;
 
     /// <summary>The number of bytes that have been read.</summary>
     internal int Position { get; private set; }
@@ -27,15 +27,15 @@ internal ref struct RelayCursor(ReadOnlySpan<byte> input, Connection? output)
     internal void Drop(int count)
     {
         Flush();
-        _written = Position += count;
+        _writtenOffset = Position += count;
     }
 
     /// <summary>Writes the bytes that have passed. Call it before writing anything else to the output.</summary>
     internal void Flush()
     {
-        if (_written == Position)
+        if (_writtenOffset == Position)
             return;
-        output!.Write(_input[_written..Position]);
-        _written = Position;
+        output!.Write(_input[_writtenOffset..Position]);
+        _writtenOffset = Position;
     }
 }

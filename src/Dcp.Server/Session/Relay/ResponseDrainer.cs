@@ -6,8 +6,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Reads and drops the responses for a client that has disconnected, and keeps dcp's record of the server true. On the
-/// server's reactor.
+/// Reads and drops the responses for a client that has disconnected, and keeps dcp's record of the server accurate. On
+/// the server's reactor.
 /// </summary>
 internal sealed class ResponseDrainer(ServerConnection server)
 {
@@ -41,7 +41,8 @@ internal sealed class ResponseDrainer(ServerConnection server)
         while (true)
         {
             while (!IsOutOfSync && server.PendingPrependedResponses == 0 && replies.TryDequeueSynthetic(out _)) { }
-            // Such a server waits for its client. A Sync from dcp would commit a batch that the client has not ended.
+            // In these states the server waits for more input from its client. A Sync from dcp would commit a batch
+            // that the client has not ended.
             IsOutOfSync |= replies.IsBatchOpen || replies.IsIgnoringRequests || replies.NeedsResync;
             var input = connection.Input;
             var count =
@@ -72,14 +73,14 @@ internal sealed class ResponseDrainer(ServerConnection server)
         if (input.Length < MessageScanner.HeaderSize + bufferedLength)
             return 0;
         IsOutOfSync =
-            length < 0 || !Receive((BackendCode)input[0], input.Slice(MessageScanner.HeaderSize, bufferedLength));
+            length < 0 || !HandleMessage((BackendCode)input[0], input.Slice(MessageScanner.HeaderSize, bufferedLength));
         _remainingBytes = IsOutOfSync ? 0 : (int)length - bufferedLength;
         return MessageScanner.HeaderSize + bufferedLength;
     }
 
     /// <summary>Handles a message. False if it answers no request.</summary>
     /// <param name="body">Empty if it is too long to be read.</param>
-    private bool Receive(BackendCode code, ReadOnlySpan<byte> body)
+    private bool HandleMessage(BackendCode code, ReadOnlySpan<byte> body)
     {
         if (server.PendingPrependedResponses > 0 && code != BackendCode.ParameterStatus)
             return server.TrySkipPrependedResponse(code);
@@ -109,7 +110,7 @@ internal sealed class ResponseDrainer(ServerConnection server)
                 break;
         }
 
-        if (server.Replies.First == Request.Describe)
+        if (server.Replies.FirstRequest == Request.Describe)
             server.Replies.OnDescription(code, body, null);
         return server.Replies.OnResponse(code);
     }

@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The path from a server to its client. Forwards in bulk, checks each reply against those that the server owes,
-/// follows the parameters that it reports, and stops when the server is in sync. Does no IO of its own. One for each
+/// tracks the parameters that it reports, and stops when the server is in sync. Does no IO of its own. One for each
 /// client session; between messages whenever the client has no server.
 /// </summary>
 internal sealed class ServerRelay(ClientSession session) : IDisposable
@@ -121,7 +121,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         while (result == RelayResult.Accepted && (cursor.HasMore || IsInEmptyMessage))
         {
             var rest = cursor.Remaining;
-            if (_scanner.TryReadComplete(rest, out var total))
+            if (_scanner.TryReadComplete(rest, out var messageLength))
             {
                 var body = rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength);
                 result = HandleMessage(server, (BackendCode)_scanner.Type, body);
@@ -129,11 +129,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                     break;
                 if (_shouldForward)
                 {
-                    cursor.Forward(total);
+                    cursor.Forward(messageLength);
                 }
                 else
                 {
-                    cursor.Drop(total);
+                    cursor.Drop(messageLength);
                     Rewrite(server, client, (BackendCode)_scanner.Type, body);
                 }
             }
@@ -237,7 +237,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (_assembler!.Add(part, out var body) != AssembleResult.Message)
             return RelayResult.Accepted;
         _isBuffering = false;
-        var step = HandleMessage(server, (BackendCode)_scanner.Type, body);
+        var result = HandleMessage(server, (BackendCode)_scanner.Type, body);
         if (_shouldForward)
         {
             client.Write(header);
@@ -249,7 +249,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         }
 
         _assembler!.Reset();
-        return step;
+        return result;
     }
 
     private static bool MustBuffer(ServerConnection server, BackendCode code, int length) =>
@@ -259,7 +259,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             BackendCode.CommandComplete => length <= CommandTag.MaxLength,
             BackendCode.ErrorResponse or BackendCode.NoticeResponse or BackendCode.NotificationResponse => true,
             BackendCode.RowDescription or BackendCode.ParameterDescription => server.Replies.HasRewrittenReply
-                || server.Replies.First == Request.Describe,
+                || server.Replies.FirstRequest == Request.Describe,
             BackendCode.DataRow => server.Replies.HasRewrittenReply,
             _ => false,
         };
@@ -311,7 +311,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             _failedRequest = default;
         }
 
-        if (server.Replies.First == Request.Describe)
+        if (server.Replies.FirstRequest == Request.Describe)
             server.Replies.OnDescription(code, body, _statements?.ClientStatements);
         if (!server.Replies.OnResponse(code))
         {
@@ -322,7 +322,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         }
 
         _shouldForward =
-            !server.Replies.WasInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
+            !server.Replies.WasReplyInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
         if (server.Replies.HasRewrittenReply && _shouldForward && server.Replies.FirstRewriter is { } rewriter)
             _shouldForward = !rewriter.ShouldHide(code, body);
         return RelayResult.Accepted;
@@ -393,8 +393,8 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (code == BackendCode.NotificationResponse)
         {
             EndedWithError = false;
-            if (server.OnNotification is { } reader)
-                reader(body);
+            if (server.OnNotification is { } onNotification)
+                onNotification(body);
             else
                 ForwardNotification(server, client, body);
             return;
@@ -403,7 +403,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (_mustSendParameters)
         {
             _mustSendParameters = false;
-            ReportedParameters.SendChanges(session, server.Reported, server.Superuser);
+            ReportedParameters.SendChanges(session, server.Reported, server.ReportedSuperuser);
             BackendMessages.WriteReadyForQuery(client, server.Replies.Status);
         }
 
@@ -419,18 +419,18 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
         if (_failedRequest is not { ClientStatement: { } clientStatement, Statement: { } statement })
             return;
-        var text = StatementErrors.Rename(body, statement.ServerName, clientStatement.Name);
+        var renamedBody = StatementErrors.Rename(body, statement.ServerName, clientStatement.Name);
         if (_failedRequest.Request is Request.Bind or Request.Describe && StatementErrors.IsStalePlan(body))
             statement.IsRetired = true;
-        // Others are probably gone too. Each is prepared again when it is next used.
+        // The server's other statements are probably gone too. Each is prepared again when it is next used.
         if (_failedRequest.Request is Request.Bind or Request.Describe && StatementErrors.IsMissing(body))
             server.Statements.Invalidate();
         _failedRequest = default;
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
         header[0] = (byte)BackendCode.ErrorResponse;
-        BinaryPrimitives.WriteInt32BigEndian(header[1..], 4 + text.Length);
+        BinaryPrimitives.WriteInt32BigEndian(header[1..], 4 + renamedBody.Length);
         client.Write(header);
-        client.Write(text);
+        client.Write(renamedBody);
     }
 
     private RelayResult HandleReadyForQuery(ServerConnection server, ReadOnlySpan<byte> body)
@@ -444,7 +444,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         var isIdle = server.Replies.Status == TransactionStatus.Idle;
         _hasChangedSchema &= !isIdle;
         var isLast = !server.Replies.IsBusy;
-        _shouldForward = !server.Replies.WasInternal;
+        _shouldForward = !server.Replies.WasReplyInternal;
         if (_shouldForward)
         {
             (HasLastRequestFailed, EndedWithError) = (EndedWithError, false);
@@ -476,15 +476,15 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             return;
         var name = Encoding.UTF8.GetString(status.Name);
         var value = Encoding.UTF8.GetString(status.Value);
-        var isSame = ReferenceEquals(session.Reported, server.Reported);
+        var sharesReported = ReferenceEquals(session.Reported, server.Reported);
         server.OnParameterStatus(name, value);
-        if (_shouldForward && name == ParameterValues.Superuser)
+        if (_shouldForward && name == ParameterValues.SuperuserName)
             ReportedSuperuser = value;
-        if (_shouldForward && name == TargetRole.InHotStandby)
+        if (_shouldForward && name == TargetRole.HotStandbyParameter)
             IsReportedStandby = value == "on";
         if (!_shouldForward && ParameterValues.IsReadOnly(name))
             (_pendingServerInfo ??= []).Add(new(name, value));
         if (_shouldForward && !ParameterValues.IsReadOnly(name))
-            session.OnReported(isSame ? server.Reported : session.Reported.With(name, value));
+            session.OnReported(sharesReported ? server.Reported : session.Reported.With(name, value));
     }
 }

@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class ReplicationRelay
 {
-    private static ReadOnlySpan<byte> Terminate => [(byte)FrontendCode.Terminate, 0, 0, 0, 4];
+    private static ReadOnlySpan<byte> TerminateMessage => [(byte)FrontendCode.Terminate, 0, 0, 0, 4];
 
     internal static async Task RunAsync(ClientSession session)
     {
@@ -53,7 +53,7 @@ internal static class ReplicationRelay
     private static async Task<ServerConnection?> AcquireServerAsync(ClientSession session)
     {
         var waiter = session.Waiter;
-        waiter.DedicatedStartup = session.Identity.StartupParameters;
+        waiter.DedicatedStartupParameters = session.Identity.StartupParameters;
         session.BecomeWaiting();
         session.Pool!.RentDedicated(waiter);
         while (waiter.Server is null)
@@ -78,17 +78,17 @@ internal static class ReplicationRelay
     private static async Task RelayAsync(ClientSession session, ServerConnection server)
     {
         var client = session.Connection;
-        var connection = server.Connection!;
+        var serverConnection = server.Connection!;
         var sentTerminate = false;
         while (true)
         {
             // The server may close the connection before the client does.
-            sentTerminate |= client.Input.EndsWith(Terminate);
-            session.Counters.Received += Copy(client, connection);
-            session.Counters.Sent += Copy(connection, client, session.ToClient);
+            sentTerminate |= client.Input.EndsWith(TerminateMessage);
+            session.Counters.BytesReceived += Copy(client, serverConnection);
+            session.Counters.BytesSent += Copy(serverConnection, client, session.ToClient);
             if (session.TryFinish())
                 return;
-            if (!connection.IsAlive && connection.Input.IsEmpty)
+            if (!serverConnection.IsAlive && serverConnection.Input.IsEmpty)
             {
                 session.Finish(sentTerminate ? CloseReason.ClientRequest : CloseReason.ServerLost);
                 return;
@@ -101,8 +101,8 @@ internal static class ReplicationRelay
     /// <summary>
     /// Passes on the input, and returns the number of bytes. None are passed on while the other side is slow.
     /// </summary>
-    /// <param name="boundaryTracker">Follows the server's messages, so that an error can only be inserted between two
-    /// of them.</param>
+    /// <param name="boundaryTracker">Tracks the server's message boundaries, so that an error can only be inserted
+    /// between two of them.</param>
     private static int Copy(Connection from, Connection to, ServerRelay? boundaryTracker = null)
     {
         var count = to.IsCongested ? 0 : from.Input.Length;

@@ -99,7 +99,7 @@ internal static partial class ClientLoop
     /// </summary>
     private static bool TryLeaveQueue(ClientSession session)
     {
-        // A transaction that moves cannot fail between its hosts.
+        // A transaction that is moving to another host must not be rejected on the way.
         if (session.ToServer.HasRequest(session.Connection) && session.ReadRouter is not { MovedTransaction: not null })
             return session.ServerPool.TryCancelWait(session.Waiter);
         session.Waiter.IsCancelRequested = false;

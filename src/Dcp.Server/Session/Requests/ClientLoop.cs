@@ -209,15 +209,15 @@ internal static partial class ClientLoop
         session.Lease.OnRented();
         if (session.StateTracker is not null)
         {
-            var signed = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
-            server.Residue.OnLogin(signed?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
+            var identity = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
+            server.Residue.OnLogin(identity?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
         }
 
         if (!ReferenceEquals(session.Reported, server.Reported))
             ReportedParameters.CompareWithServer(session, server);
 
-        if (server.Pool.SequenceReaders is { } readers)
-            SequenceIsolation.Isolate(session, server, readers);
+        if (server.Pool.SequenceReadPredictor is { } predictor)
+            SequenceIsolation.Isolate(session, server, predictor);
 
         var counters = session.Counters;
         counters.ServerAssignments++;
@@ -278,7 +278,7 @@ internal static partial class ClientLoop
             || Relay.GetObstacle(session, server) is not null
             || session.PeekRequest() is not { Shape: not RequestShape.None } request
         )
-            return StepRelay(session, server, isBegun: false);
+            return StepRelay(session, server, isPlanned: false);
 
         var plan = Begin(session, server, request);
         switch (plan.Path)
@@ -292,7 +292,7 @@ internal static partial class ClientLoop
                 return NextAction.Intercept;
             default:
                 session.Lease.PrependedSync?.Send(server, request);
-                return StepRelay(session, server, isBegun: true);
+                return StepRelay(session, server, isPlanned: true);
         }
     }
 
@@ -316,7 +316,7 @@ internal static partial class ClientLoop
     /// <summary>
     /// Plans a request in a pipeline. False if it has to wait until its server has answered the others.
     /// </summary>
-    private static bool TryBeginPipelined(ClientSession session)
+    private static bool TryPlanPipelined(ClientSession session)
     {
         var (server, request) = (session.Lease.Server!, session.PeekRequest());
         if (Begin(session, server, request).Path == RequestPath.Intercept)
@@ -327,16 +327,16 @@ internal static partial class ClientLoop
     }
 
     /// <summary>Passes on data both ways, message by message.</summary>
-    /// <param name="isBegun">The next request has been planned.</param>
-    private static NextAction StepRelay(ClientSession session, ServerConnection server, bool isBegun)
+    /// <param name="isPlanned">The next request has been planned.</param>
+    private static NextAction StepRelay(ClientSession session, ServerConnection server, bool isPlanned)
     {
         // A request that a lost server never gets cannot be in doubt.
-        if (!isBegun && !server.Replies.IsBusy && IsLostBetweenRequests(session, server))
+        if (!isPlanned && !server.Replies.IsBusy && IsLostBetweenRequests(session, server))
             return NextAction.HandleLoss;
 
         var requestResult = session.HasNoInput
             ? RelayResult.NeedInput
-            : Relay.ToServer(session, isBegun, TryBeginPipelined);
+            : Relay.ForwardToServer(session, isPlanned, TryPlanPipelined);
         if (requestResult == RelayResult.SessionEnded)
             return NextAction.End;
         if (InterceptedRequest.MustJoin(session, server))
@@ -346,7 +346,7 @@ internal static partial class ClientLoop
         if (NeedsCapture(session) && server.IsUsable && IsBetweenMessages(session))
             return NextAction.CaptureState;
         var pendingCount = server.Replies.Count;
-        var responseResult = HasResponse(session, server) ? Relay.ToClient(session) : RelayResult.NeedInput;
+        var responseResult = HasResponse(session, server) ? Relay.ForwardToClient(session) : RelayResult.NeedInput;
         var next = GetNextAction(session, responseResult);
         // Each response may let a waiting message continue.
         var isBlocked = requestResult is RelayResult.NeedResponses or RelayResult.NextRequest;
@@ -428,8 +428,8 @@ internal static partial class ClientLoop
                 return NextAction.End;
             }
 
-            // In the middle of a message, such as data of a failed COPY, the server would take dcp's probe for its
-            // rest. So the client has to complete its message first.
+            // In the middle of a message, such as data of a failed COPY, the server would read dcp's probe as the rest
+            // of that message. So the client has to complete its message first.
             return IsBetweenMessages(session) ? NextAction.CaptureState : NextAction.Continue;
         }
 

@@ -12,10 +12,12 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class DriverPing
 {
-    /// <summary>Limit of a test's messages, in bytes. It rules out most other requests without reading them.</summary>
+    /// <summary>
+    /// Maximum length of a ping's messages, in bytes. It rules out most other requests without reading them.
+    /// </summary>
     private const int MaxLength = 128;
 
-    /// <summary>The database must have responded at most this long before the test arrived, or since.</summary>
+    /// <summary>The database must have responded at most this long before the ping arrived, or since.</summary>
     private static readonly TimeSpan s_maxSilence = TimeSpan.FromSeconds(1);
 
     /// <summary>The client's whole input is a statement of nothing but comments and semicolons.</summary>
@@ -23,9 +25,9 @@ internal static class DriverPing
         session.PeekRequest() is var request
         && !request.Analysis.HasAny(SqlTraits.Dml)
         && request is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength }
-        && IsEmpty(GetSql(request));
+        && IsEmptyStatement(GetSql(request));
 
-    /// <summary>Withdraws a client from the queue and answers its test. False if it has to keep waiting.</summary>
+    /// <summary>Withdraws a client from the queue and answers its ping. False if it has to keep waiting.</summary>
     internal static bool TryRespond(ClientSession session)
     {
         if (!IsPending(session))
@@ -39,7 +41,7 @@ internal static class DriverPing
             || session.Connection.IsCongested
             || session.Host.IsSuspended
             || pool.Constraints.IsPaused
-            || pool.WithLock(static state => state.LastResponseAt)
+            || pool.WithLock(static scheduler => scheduler.LastResponseAt)
                 < session.Waiter.WaitingSince - session.Reactor.ToTicks(s_maxSilence)
             || !pool.TryCancelWait(session.Waiter)
         )
@@ -47,10 +49,10 @@ internal static class DriverPing
 
         session.Retry?.End();
         session.ReadRouter?.CancelRequest();
-        var (request, before) = (session.PeekRequest(), session.Connection.UnsentBytes);
+        var (request, unsentBefore) = (session.PeekRequest(), session.Connection.UnsentBytes);
         LocalResponder.Acknowledge(session, request, returnsRows: false);
         BackendMessages.WriteEmptyQueryResponse(session.Connection);
-        LocalResponder.Complete(session, request, before);
+        LocalResponder.Complete(session, request, unsentBefore);
         return true;
     }
 
@@ -69,7 +71,7 @@ internal static class DriverPing
         return isValid && request.Sql is [.. var text, 0, 0] ? text : default;
     }
 
-    private static bool IsEmpty(ReadOnlySpan<byte> text)
+    private static bool IsEmptyStatement(ReadOnlySpan<byte> text)
     {
         if (
             text is not [< (byte)'A', ..]
@@ -79,14 +81,14 @@ internal static class DriverPing
         )
             return false;
 
-        // A comment without its end is an error. It swallows the added semicolon.
+        // An unterminated comment is an error. It is detected because it swallows the added semicolon.
         Span<byte> terminated = stackalloc byte[text.Length + 1];
         text.CopyTo(terminated);
         "\n;"u8.CopyTo(terminated[^2..]);
-        SqlLexer reader = new(terminated);
-        while (reader.Read() && reader.Kind == SqlTokenKind.Semicolon)
+        SqlLexer lexer = new(terminated);
+        while (lexer.Read() && lexer.Kind == SqlTokenKind.Semicolon)
         {
-            if (reader.Remaining.IsEmpty)
+            if (lexer.Remaining.IsEmpty)
                 return true;
         }
 

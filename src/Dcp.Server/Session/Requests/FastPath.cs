@@ -12,7 +12,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class FastPath
 {
-    private const int ReadyLength = MessageScanner.HeaderSize + 1;
+    private const int ReadyForQueryLength = MessageScanner.HeaderSize + 1;
 
     /// <summary>The effects that only matter after the request.</summary>
     private const StateEffects DeferredEffects =
@@ -73,13 +73,13 @@ internal static class FastPath
             SessionStateCapture.SendProbeAfterRequest(session, server);
 
         server.Connection!.Flush();
-        session.Counters.Received += length;
+        session.Counters.BytesReceived += length;
         lease.PrependedSync?.OnBytesSent(length);
         session.ConsumeInput(length);
         lease.OnQueryStarted();
     }
 
-    /// <summary>No transaction is open after this request, and the probe for its state is known before.</summary>
+    /// <summary>No transaction is open after this request, and the state probe can be chosen in advance.</summary>
     private static bool EndsTransaction(
         ServerConnection server,
         in SqlAnalysis analysis,
@@ -134,8 +134,8 @@ internal static class FastPath
     /// <summary>Unlike WITH, a SELECT cannot contain a statement that writes.</summary>
     private static bool IsSelect(ReadOnlySpan<byte> sql)
     {
-        SqlLexer reader = new(sql);
-        return reader.Read() && reader.Is("select"u8);
+        SqlLexer lexer = new(sql);
+        return lexer.Read() && lexer.Is("select"u8);
     }
 
     /// <summary>The statement leaves nothing if it fails, and its client does not keep the server.</summary>
@@ -166,32 +166,34 @@ internal static class FastPath
         var status = (TransactionStatus)input[length - 1];
         session.Connection.Flush();
         server.Connection.Consume(length);
-        if (server.Replies.First == Request.Query)
+        if (server.Replies.FirstRequest == Request.Query)
             server.Replies.CompleteQuery(status);
         else
             server.Replies.CompleteBatch(status);
 
-        session.Lease.OnQueriesCompleted(queries: 1, transactions: status == TransactionStatus.Idle ? 1 : 0);
+        session.Lease.OnQueriesCompleted(queryCount: 1, transactionCount: status == TransactionStatus.Idle ? 1 : 0);
         return true;
     }
 
     /// <summary>Returns the number of bytes taken from the input; 0 if the response is not ordinary.</summary>
     private static int WriteResponse(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
-        var responseLength = MeasureSimpleResponse(input, replies.First, replies.Count);
+        var responseLength = MeasureSimpleResponse(input, replies.FirstRequest, replies.Count);
         if (responseLength == 0 || !IsResponseEnd(session, input[responseLength..]))
             return 0;
 
-        var length = responseLength + ReadyLength;
+        var length = responseLength + ReadyForQueryLength;
         session.Connection.Write(input[..length]);
-        session.Counters.Sent += length;
+        session.Counters.BytesSent += length;
         return length;
     }
 
-    /// <summary>The same for a batch that ends with dcp's state probe, whose rows the lease keeps.</summary>
+    /// <summary>
+    /// Forwards the response to a batch that ends with dcp's state probe, and gives the probe's rows to the lease.
+    /// </summary>
     private static int WriteResponseWithoutProbe(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
-        var responseLength = MeasureSimpleResponse(input, replies.First, replies.Count - 2);
+        var responseLength = MeasureSimpleResponse(input, replies.FirstRequest, replies.Count - 2);
         var probeLength =
             responseLength > 0 ? MeasureSimpleResponse(input[responseLength..], Request.Bind, count: 3) : 0;
         if (probeLength == 0 || !IsResponseEnd(session, input[(responseLength + probeLength)..]))
@@ -199,15 +201,15 @@ internal static class FastPath
 
         session.Lease.Probes.OnInlineResult(new StateProbeResult(ParseRows(input.Slice(responseLength, probeLength))));
         session.Connection.Write(input[..responseLength]);
-        session.Connection.Write(input.Slice(responseLength + probeLength, ReadyLength));
-        session.Counters.Sent += responseLength + ReadyLength;
-        return responseLength + probeLength + ReadyLength;
+        session.Connection.Write(input.Slice(responseLength + probeLength, ReadyForQueryLength));
+        session.Counters.BytesSent += responseLength + ReadyForQueryLength;
+        return responseLength + probeLength + ReadyForQueryLength;
     }
 
     /// <summary>A ReadyForQuery without a failure, followed only by the response to one of dcp's probes.</summary>
     private static bool IsResponseEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
         rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
-        && (rest.Length == ReadyLength || session.Lease.Probes.Pipelined is not null);
+        && (rest.Length == ReadyForQueryLength || session.Lease.Probes.Pipelined is not null);
 
     private static List<string?[]> ParseRows(ReadOnlySpan<byte> response)
     {
@@ -224,17 +226,17 @@ internal static class FastPath
     /// <summary>
     /// The length of a simple response at the start of the input, up to its command tag; 0 if there is none.
     /// </summary>
-    /// <param name="first">The first of the requests that the server owes a reply for.</param>
+    /// <param name="firstRequest">The first of the requests that the server owes a reply for.</param>
     /// <param name="count">The number of these requests.</param>
-    private static int MeasureSimpleResponse(ReadOnlySpan<byte> input, Request first, int count)
+    private static int MeasureSimpleResponse(ReadOnlySpan<byte> input, Request firstRequest, int count)
     {
         // ParseComplete and BindComplete.
         var confirmations = "1\0\0\0\x04"u8 + "2\0\0\0\x04"u8;
         var (offset, expectsDescription) = (0, false);
-        if (first != Request.Query)
+        if (firstRequest != Request.Query)
         {
             // Execute and Sync follow them.
-            offset = first == Request.Parse ? confirmations.Length : confirmations.Length / 2;
+            offset = firstRequest == Request.Parse ? confirmations.Length : confirmations.Length / 2;
             expectsDescription = count - (offset / MessageScanner.HeaderSize) > 2;
             if (!input.StartsWith(confirmations[^offset..]))
                 return 0;
@@ -260,7 +262,7 @@ internal static class FastPath
             if (
                 !expectsDescription
                 && code != BackendCode.DataRow
-                && (code != BackendCode.RowDescription || first != Request.Query)
+                && (code != BackendCode.RowDescription || firstRequest != Request.Query)
             )
                 return 0;
 

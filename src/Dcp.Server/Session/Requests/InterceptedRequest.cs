@@ -5,8 +5,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The slow path: one whole request on a quiet server, with steps of dcp's own before and after it. This type defines
-/// their order.
+/// The slow path: one whole request on a server without pending replies, with steps of dcp's own before and after it.
+/// This type defines their order.
 /// </summary>
 /// <remarks>
 /// The request is copied for a second run before its text is changed, because it is the client's text that runs again.
@@ -18,10 +18,10 @@ namespace Dcp.Server.Session;
 internal static class InterceptedRequest
 {
     /// <summary>The steps in which dcp sends statements of its own, which need the client's settings too.</summary>
-    private const RequestSteps InternalQueries =
+    private const RequestSteps StepsWithInternalQueries =
         RequestSteps.RestoreDefaults
         | RequestSteps.IsolateSequences
-        | RequestSteps.ShowStatements
+        | RequestSteps.PrepareStatementsView
         | RequestSteps.RewritePids
         | RequestSteps.Rewrite;
 
@@ -35,23 +35,23 @@ internal static class InterceptedRequest
         var lease = session.Lease;
         var server = lease.Server!;
         if (
-            Has(steps, RequestSteps.ReplaceServer)
+            HasAny(steps, RequestSteps.ReplaceServer)
             && SessionSync.TryAnotherServer(session, CloseReason.TempBuffersFixed, isTainted: true)
         )
             return RelayResult.NeedServer;
-        if (Has(steps, InternalQueries) && lease.PrependedSync is not null)
+        if (HasAny(steps, StepsWithInternalQueries) && lease.PrependedSync is not null)
             return ToResult(await SessionSync.RunAsync(session));
-        if (Has(steps, RequestSteps.RestoreDefaults))
+        if (HasAny(steps, RequestSteps.RestoreDefaults))
             return ToResult(await session.StartupDefaults!.RestoreAsync(session));
-        if (Has(steps, RequestSteps.GuardStandby))
+        if (HasAny(steps, RequestSteps.GuardStandby))
             return await StandbyGuard.RunAsync(session, server, session.ReadRouter!);
-        if (Has(steps, RequestSteps.LeavePrimary) && session.ReadRouter!.TryLeavePrimary(server))
+        if (HasAny(steps, RequestSteps.LeavePrimary) && session.ReadRouter!.TryLeavePrimary(server))
             return await MovedTransaction.LeavePrimaryAsync(session, server);
-        if (Has(steps, RequestSteps.ShowPosition) && WalPositionRequest.TryReplace(session, server))
+        if (HasAny(steps, RequestSteps.ShowWalPosition) && WalPositionRequest.TryReplace(session, server))
             return RelayResult.NextRequest;
-        if (Has(steps, RequestSteps.IsolateSequences))
+        if (HasAny(steps, RequestSteps.IsolateSequences))
             return await SequenceIsolation.PrepareForCurrvalAsync(session, server);
-        if (Has(steps, RequestSteps.ShowStatements))
+        if (HasAny(steps, RequestSteps.PrepareStatementsView))
             return ToResult(await PreparedStatementsView.PrepareAsync(session, server));
 
         lease.ChangePath(RequestPath.Intercept);
@@ -61,29 +61,29 @@ internal static class InterceptedRequest
         do
         {
             var retry = session.EnsureRetry().TryBegin(server, session.PeekRequest()) ? session.Retry : null;
-            if (Has(steps, RequestSteps.CopyRequest))
+            if (HasAny(steps, RequestSteps.CopyRequest))
                 lease.Copy.Save(session, server, session.PeekRequest().Input);
-            await using var pids = Has(steps, RequestSteps.RewritePids)
+            await using var pidRewriter = HasAny(steps, RequestSteps.RewritePids)
                 ? await BackendPidRewriter.BeginAsync(session)
                 : null;
-            var before = session.Connection.Input.Length;
+            var inputLengthBefore = session.Connection.Input.Length;
             lease.PrependedSync?.Send(server, session.PeekRequest());
             session.ToServer.BeginIntercepted(
-                isSent: Has(steps, RequestSteps.Rewrite) && QueryRewriter.TrySend(session, server)
+                isSent: HasAny(steps, RequestSteps.Rewrite) && QueryRewriter.TrySend(session, server)
             );
-            retry?.OnBytesSent(before - session.Connection.Input.Length);
+            retry?.OnBytesSent(inputLengthBefore - session.Connection.Input.Length);
             result = await RelayAsync(session, server, retry);
         } while (result == RelayResult.NextRequest);
 
         return await FinishAsync(session, server, result);
     }
 
-    private static bool Has(RequestSteps steps, RequestSteps any) => (steps & any) != 0;
+    private static bool HasAny(RequestSteps steps, RequestSteps mask) => (steps & mask) != 0;
 
     private static RelayResult ToResult(bool isAlive) => isAlive ? RelayResult.NextRequest : RelayResult.SessionEnded;
 
     /// <summary>
-    /// The relay has sent a RESET that the beginning of its request did not show, so its rest is intercepted.
+    /// The relay has sent a RESET that planning did not see, so the rest of the request must be intercepted.
     /// </summary>
     internal static bool MustJoin(ClientSession session, ServerConnection server) =>
         session.StartupDefaults is { HasPendingReset: true }
@@ -123,10 +123,10 @@ internal static class InterceptedRequest
         )
             return RelayResult.SessionEnded;
         BackendMessages.WriteReadyForQuery(session.Connection, status);
-        var end = status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
-        end = Relay.ForwardNotifications(session, end);
+        var finalResult = status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
+        finalResult = Relay.ForwardNotifications(session, finalResult);
         session.Connection.Flush();
-        return end;
+        return finalResult;
     }
 
     /// <summary>
@@ -152,7 +152,7 @@ internal static class InterceptedRequest
                 return false;
         }
 
-        ReportedParameters.SendChanges(session, server.Reported, server.Superuser);
+        ReportedParameters.SendChanges(session, server.Reported, server.ReportedSuperuser);
         return true;
     }
 
@@ -168,10 +168,10 @@ internal static class InterceptedRequest
     {
         while (true)
         {
-            var before = session.Connection.Input.Length;
+            var inputLengthBefore = session.Connection.Input.Length;
             if (Relay.SendIntercepted(session) == RelayResult.SessionEnded)
                 return RelayResult.SessionEnded;
-            retry?.OnBytesSent(before - session.Connection.Input.Length);
+            retry?.OnBytesSent(inputLengthBefore - session.Connection.Input.Length);
             // The reply to the liveness probe comes before those of the prepended sync.
             var decision = retry?.CheckLiveness(server) ?? RequestRetry.Decision.Forward;
             if (decision == RequestRetry.Decision.Forward && session.Lease.PrependedSync is { } prepended)
@@ -228,7 +228,7 @@ internal static class InterceptedRequest
         }
 
         var unsent = session.Connection.UnsentBytes;
-        var result = Relay.ToClient(session);
+        var result = Relay.ForwardToClient(session);
         if (retry is not null && session.Connection.UnsentBytes != unsent)
         {
             // The responses to the batch's earlier statements came before them.

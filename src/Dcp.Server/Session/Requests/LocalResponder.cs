@@ -7,8 +7,8 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Answers requests that only change the session of a client without a server: the resets of drivers' pools, and SET
-/// with a value that a server has accepted before. Such a client's session is nothing but what dcp knows of it, and its
-/// next server gets that.
+/// with a value that a server has accepted before. Such a client's session exists only in dcp's record, which is
+/// applied to its next server.
 /// </summary>
 internal static class LocalResponder
 {
@@ -25,17 +25,17 @@ internal static class LocalResponder
 
         if (
             !IsValid(session, request, commandCount, out var format)
-            || ComputeOverrides(session, analysis) is not { } result
+            || ComputeOverrides(session, analysis) is not { } overrides
         )
             return false;
 
-        var before = session.Connection.UnsentBytes;
+        var unsentBefore = session.Connection.UnsentBytes;
         Acknowledge(session, request, returnsRows: analysis.Steps is [{ Kind: StepKind.UnlockAll }, ..]);
         RunSteps(session, analysis, hasDescribe: request.Shape == RequestShape.Query || request.HasDescribe, format);
-        ReportedParameters.SendChanges(session, ComputeReported(session, result));
-        session.OnOverridesChanged(result);
+        ReportedParameters.SendChanges(session, ComputeReported(session, overrides));
+        session.OnOverridesChanged(overrides);
         session.OnRequest();
-        Complete(session, request, before);
+        Complete(session, request, unsentBefore);
         return true;
     }
 
@@ -84,8 +84,8 @@ internal static class LocalResponder
         var (client, counters) = (session.Connection, session.Counters);
         BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
         counters.LocalResponses++;
-        counters.Received += request.Length;
-        counters.Sent += client.UnsentBytes - unsentBefore;
+        counters.BytesReceived += request.Length;
+        counters.BytesSent += client.UnsentBytes - unsentBefore;
         session.ConsumeInput(request.Length);
         client.Flush();
     }
@@ -139,7 +139,7 @@ internal static class LocalResponder
             {
                 StepKind.Set or StepKind.Reset => ApplyStep(session, values, step),
                 StepKind.ResetAll => loginOverrides,
-                // Among others, it would be in a transaction block.
+                // With other statements, DISCARD ALL would fail in an implicit transaction block.
                 StepKind.DiscardAll => analysis.Steps.Length == 1 && session.Channels.IsEmpty ? loginOverrides : null,
                 StepKind.UnlistenAll => session.Channels.IsEmpty ? values : null,
                 _ => values,

@@ -22,13 +22,13 @@ internal enum RequestSteps : ushort
     LeavePrimary = 1 << 4,
 
     /// <summary>The request is a <see cref="WalPositionRequest"/>.</summary>
-    ShowPosition = 1 << 5,
+    ShowWalPosition = 1 << 5,
 
     /// <summary>The request calls currval or lastval (<see cref="SequenceIsolation"/>).</summary>
     IsolateSequences = 1 << 6,
 
     /// <summary>The request reads pg_prepared_statements (<see cref="PreparedStatementsView"/>).</summary>
-    ShowStatements = 1 << 7,
+    PrepareStatementsView = 1 << 7,
 
     /// <summary>The request may have to run again (<see cref="RequestRetry"/>).</summary>
     Retry = 1 << 8,
@@ -42,8 +42,10 @@ internal enum RequestSteps : ushort
     /// <summary>The request may remove startup parameters, which are restored before it ends.</summary>
     WatchReset = 1 << 11,
 
-    /// <summary>The client's own notifications precede the request's end (<see cref="NotificationRelay"/>).</summary>
-    Notify = 1 << 12,
+    /// <summary>
+    /// The client's own notifications are delivered before ReadyForQuery (<see cref="NotificationRelay"/>).
+    /// </summary>
+    SendSelfNotifications = 1 << 12,
 
     /// <summary>A read for a standby is copied, in case the primary has to run it.</summary>
     CopyRead = 1 << 13,

@@ -41,7 +41,7 @@ internal static class RequestPlanner
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static RequestSteps PlanForSession(ClientSession session, ServerConnection server, ClientRequest request)
     {
-        var steps = session.Subscription is null ? RequestSteps.None : RequestSteps.Notify;
+        var steps = session.Subscription is null ? RequestSteps.None : RequestSteps.SendSelfNotifications;
         if (session.StartupDefaults is { } defaults)
         {
             if (defaults.HasPendingReset || (defaults.NeedsRestore && server.Replies.IsBusy))
@@ -65,7 +65,7 @@ internal static class RequestPlanner
             if (router.IsDeclaredReadOnly(server))
                 steps |= RequestSteps.LeavePrimary;
             if (WalPositionRequest.Matches(request.Sql))
-                steps |= RequestSteps.ShowPosition;
+                steps |= RequestSteps.ShowWalPosition;
         }
 
         return RetryEligibility.IsPossible(session, server, request) ? steps | RequestSteps.Retry : steps;
@@ -110,7 +110,7 @@ internal static class RequestPlanner
         if (session.Lease.Sequences.NeedsIsolation(session, server, analysis.AllEffects))
             steps |= RequestSteps.IsolateSequences;
         if (PreparedStatementsView.RequiresSetup(session, server, analysis))
-            steps |= RequestSteps.ShowStatements;
+            steps |= RequestSteps.PrepareStatementsView;
         if (BackendPidRewriter.IsNeeded(server, analysis))
             steps |= RequestSteps.RewritePids;
         if (session.StartupDefaults?.MustWatch(analysis) == true)

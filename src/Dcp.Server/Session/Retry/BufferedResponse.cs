@@ -58,12 +58,12 @@ internal struct BufferedResponse
         BufferedResponse response = default;
         if (input.Length > MaxLength)
             return response;
-        var (canBuffer, isReady) = (true, false);
+        var (canBuffer, sawReadyForQuery) = (true, false);
         var offset = 0;
         MessageScanner scanner = new(int.MaxValue);
         while (
             canBuffer
-            && !isReady
+            && !sawReadyForQuery
             && (includeResults || !response.HasResults)
             && scanner.TryReadComplete(input[offset..], out var length)
         )
@@ -78,14 +78,14 @@ internal struct BufferedResponse
                     isQuery,
                     hash
                 );
-            isReady = code == BackendCode.ReadyForQuery;
+            sawReadyForQuery = code == BackendCode.ReadyForQuery;
             offset += length;
         }
 
         response.Hash = hash?.GetHashAndReset();
-        response.HasEnded = canBuffer && isReady;
+        response.HasEnded = canBuffer && sawReadyForQuery;
         response.IsComplete = response.HasEnded && offset == input.Length;
-        response.IsPartial = canBuffer && !isReady && server.Connection.IsAlive;
+        response.IsPartial = canBuffer && !sawReadyForQuery && server.Connection.IsAlive;
         return response;
     }
 
@@ -125,7 +125,7 @@ internal struct BufferedResponse
             var isInternal =
                 code == BackendCode.ParameterStatus
                     ? server.AwaitsParameterStatus
-                    : server.Replies.WasInternal && code != BackendCode.ErrorResponse;
+                    : server.Replies.WasReplyInternal && code != BackendCode.ErrorResponse;
             canBuffer = canBuffer && (isInternal || TryAddMessage(code, body, isQuery, hash));
             HasEnded = canBuffer && code == BackendCode.ReadyForQuery && !server.Replies.IsBusy;
             connection.Consume(length);
@@ -147,7 +147,7 @@ internal struct BufferedResponse
 
         if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
             server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-        if (server.Replies.First == Request.Describe && clientStatements is not null)
+        if (server.Replies.FirstRequest == Request.Describe && clientStatements is not null)
             server.Replies.OnDescription(code, body, clientStatements);
 
         return code == BackendCode.ReadyForQuery

@@ -63,7 +63,7 @@ internal sealed class LivenessProbe(ClientSession session)
     /// Without a Sync, only a shutdown error (57P01) of a draining node counts: it runs nothing after the end of a
     /// connection's transaction, so a request that is answered only by this has not been begun.
     /// </remarks>
-    /// <param name="reason">Ended or Drained.</param>
+    /// <param name="reason">ClosedWhileIdle or NodeDraining.</param>
     internal RequestRetry.Decision Check(ServerConnection server, RetryReasons reason)
     {
         // The server's last error may follow messages that it sent asynchronously.
@@ -75,18 +75,20 @@ internal sealed class LivenessProbe(ClientSession session)
             return IsPending && connection.InputEnded ? RequestRetry.Decision.Retry : RequestRetry.Decision.Forward;
         var isError = input is [(byte)BackendCode.ErrorResponse, ..];
         MessageScanner scanner = new(MaxErrorLength);
-        if (!scanner.TryReadComplete(input, out var total))
+        if (!scanner.TryReadComplete(input, out var messageLength))
             return connection.IsAlive && input.Length <= MaxErrorLength && (IsPending || isError || input.IsEmpty)
                 ? RequestRetry.Decision.Wait
                 : RequestRetry.Decision.Forward;
         var body = input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
         if (IsPending && input[0] == (byte)BackendCode.ReadyForQuery && body is [(byte)TransactionStatus.Idle])
         {
-            connection.Consume(total);
+            connection.Consume(messageLength);
             IsPending = false;
         }
 
-        if (!isError || !(IsPending || IsCloseBeforeRequest(body, reason, isOnlyMessage: total == input.Length)))
+        if (
+            !isError || !(IsPending || IsCloseBeforeRequest(body, reason, isOnlyMessage: messageLength == input.Length))
+        )
             return RequestRetry.Decision.Forward;
         if (!connection.IsAlive)
             return RequestRetry.Decision.Retry;

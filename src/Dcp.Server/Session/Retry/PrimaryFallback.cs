@@ -11,14 +11,16 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class PrimaryFallback
 {
-    /// <summary>The request has to run on the primary, although the standby has ended it or its connection.</summary>
+    /// <summary>
+    /// The standby has failed the request or lost its connection, and the primary has to run the request.
+    /// </summary>
     internal static bool IsRequired(ServerConnection server, in BufferedResponse response) =>
         (response.IsComplete ? response.Error is not null : !server.Connection!.IsAlive)
         && GetReason(response.Error) is not null;
 
     /// <summary>
-    /// Closes the server of a standby that is given up, if the primary can run its request instead. That then happens
-    /// as after any loss of a standby. Called by the heartbeat.
+    /// Aborts the server of an unusable standby, if the primary can run its request instead. The retry then works as
+    /// after any lost standby. Called by the heartbeat.
     /// </summary>
     internal static void OnHeartbeat(ClientSession session, ServerConnection server)
     {
@@ -67,7 +69,7 @@ internal static class PrimaryFallback
             && server.Replies.Status == TransactionStatus.Idle
             && new MessageCursor(request).TryRead(out var type, out var body)
         )
-            router.StandbyReads.RejectedReads.Add(RequestSql.Get(session, type, body));
+            router.Standbys.RejectedReads.Add(RequestSql.Get(session, type, body));
         router.SendToPrimary(reason, router.Transaction.Restart);
     }
 

@@ -11,19 +11,19 @@ internal sealed class RecordedRequests
     /// <summary>Longest transaction that can run again: its requests together, in bytes.</summary>
     internal const int MaxLength = 64 * 1024;
 
-    private readonly List<(int End, byte[] ResponseHash)> _completed = [];
+    private readonly List<(int End, byte[] ResponseHash)> _completedRequests = [];
     private byte[] _bytes = [];
     private int _end;
 
     /// <summary>The number of requests before the present one.</summary>
-    internal int CompletedCount => _completed.Count;
+    internal int CompletedCount => _completedRequests.Count;
 
     internal ReadOnlySpan<byte> Current => _bytes.AsSpan(GetOffset(CompletedCount).._end);
 
     /// <summary>Returns an earlier request, with the hash of its response.</summary>
     internal ReadOnlySpan<byte> Get(int index, out byte[] responseHash)
     {
-        (var end, responseHash) = _completed[index];
+        (var end, responseHash) = _completedRequests[index];
         return _bytes.AsSpan(GetOffset(index)..end);
     }
 
@@ -47,16 +47,16 @@ internal sealed class RecordedRequests
     }
 
     /// <summary>Records the response to the present request. The next one follows.</summary>
-    internal void CompleteCurrent(byte[] hash) => _completed.Add((_end, hash));
+    internal void CompleteCurrent(byte[] hash) => _completedRequests.Add((_end, hash));
 
     internal void Clear()
     {
-        _completed.Clear();
+        _completedRequests.Clear();
         _end = 0;
         ReturnBuffer();
     }
 
-    private int GetOffset(int index) => index == 0 ? 0 : _completed[index - 1].End;
+    private int GetOffset(int index) => index == 0 ? 0 : _completedRequests[index - 1].End;
 
     private void ReturnBuffer()
     {

@@ -46,7 +46,7 @@ internal enum RetryReasons : byte
 /// </summary>
 internal sealed class RequestRetry(ClientSession session)
 {
-    /// <summary>Limit of servers that end before they begin a request. More do not drain at the same time.</summary>
+    /// <summary>Maximum number of server switches for one request. More nodes than this do not drain at once.</summary>
     private const int MaxServerSwitches = 5;
 
     private const RetryReasons Conflicts = RetryReasons.StatementConflict | RetryReasons.TransactionConflict;
@@ -106,17 +106,17 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Copies the next request, which is about to be sent. False if it cannot run again.</summary>
     internal bool TryBegin(ServerConnection server, ClientRequest request)
     {
-        var possible = RetryEligibility.GetPossibleReasons(session, server, request);
+        var possibleReasons = RetryEligibility.GetPossibleReasons(session, server, request);
         // Requests may have arrived behind it since it ran first.
         if (_isRequeued)
-            possible |= _possibleReasons & (RetryReasons.NodeDraining | RetryReasons.StatementConflict);
+            possibleReasons |= _possibleReasons & (RetryReasons.NodeDraining | RetryReasons.StatementConflict);
         else if (server.Replies.Status == TransactionStatus.Idle)
             Reset();
         if (_isReprepared)
-            possible &= ~(RetryReasons.StalePlan | RetryReasons.StatementEvicted);
+            possibleReasons &= ~(RetryReasons.StalePlan | RetryReasons.StatementEvicted);
         _isRequeued = false;
-        _possibleReasons = possible;
-        var length = possible == RetryReasons.None ? 0 : request.Length;
+        _possibleReasons = possibleReasons;
+        var length = possibleReasons == RetryReasons.None ? 0 : request.Length;
         if (length == 0 || !_requests.TryBegin(request.Input[..length]))
         {
             StopRecording();
@@ -162,14 +162,14 @@ internal sealed class RequestRetry(ClientSession session)
             return Decision.Forward;
         if (
             IsPossible(RetryReasons.ClosedWhileIdle)
-            && CheckServerClosed(server, RetryReasons.ClosedWhileIdle) is var timeout and not Decision.Forward
+            && CheckServerClosed(server, RetryReasons.ClosedWhileIdle) is var idleDecision and not Decision.Forward
         )
-            return timeout;
+            return idleDecision;
         if (
             IsPossible(RetryReasons.NodeDraining)
-            && CheckServerClosed(server, RetryReasons.NodeDraining) is var end and not Decision.Forward
+            && CheckServerClosed(server, RetryReasons.NodeDraining) is var drainDecision and not Decision.Forward
         )
-            return end;
+            return drainDecision;
         if ((_possibleReasons & ~(RetryReasons.ClosedWhileIdle | RetryReasons.NodeDraining)) == 0)
             return Decision.Forward;
 
@@ -247,7 +247,7 @@ internal sealed class RequestRetry(ClientSession session)
     internal Task<TransactionReplay.Outcome> ReplayAsync(ServerConnection server) =>
         TransactionReplay.RunAsync(session, server, _requests, _hash);
 
-    /// <summary>The response goes to the client.</summary>
+    /// <summary>Ends buffering, so that the response goes to the client.</summary>
     internal void End()
     {
         _livenessProbe.End();
@@ -296,7 +296,9 @@ internal sealed class RequestRetry(ClientSession session)
         return decision == Decision.Retry && !canSwitchServer ? Decision.Forward : decision;
     }
 
-    /// <summary>A response with results can only be taken back if all of it is held, which is for conflicts.</summary>
+    /// <summary>
+    /// A partial response may still lead to a retry. Once it has results, only a conflict can cause one.
+    /// </summary>
     private bool IsUndecided(in BufferedResponse response) =>
         response.Error is not { IsFatal: true } && (IsPossible(Conflicts) || !response.HasResults);
 
@@ -403,10 +405,10 @@ internal sealed class RequestRetry(ClientSession session)
     {
         _isReprepared = true;
         new MessageCursor(_requests.Current).TryRead(out var type, out var body);
-        StatementHeader.TryRead(type, body, out var head);
+        StatementHeader.TryRead(type, body, out var header);
         if (
             session.TrackedStatements is not { } statements
-            || statements.ClientStatements.Find(head.Name) is not { } clientStatement
+            || statements.ClientStatements.Find(header.Name) is not { } clientStatement
         )
             return;
         if (_reason == RetryReasons.StatementEvicted)
@@ -431,7 +433,7 @@ internal sealed class RequestRetry(ClientSession session)
         {
             _retryCount++;
             if (isStatement)
-                session.Counters.Retries++;
+                session.Counters.StatementRetries++;
             else
                 session.Counters.TransactionRetries++;
             // Nothing of a single statement is left on the server, so any other will do.

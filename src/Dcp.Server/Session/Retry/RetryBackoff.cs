@@ -11,7 +11,7 @@ internal static class RetryBackoff
     /// while other clients give up waiting for one.
     /// </summary>
     internal static bool AreRetriesSuspended(ClientSession session) =>
-        session.ServerPool.WithLock(static state => state.Overload.IsShedding);
+        session.ServerPool.WithLock(static scheduler => scheduler.Overload.IsShedding);
 
     /// <summary>
     /// The pause doubles with each attempt, and differs between clients, so that those that collided do not collide

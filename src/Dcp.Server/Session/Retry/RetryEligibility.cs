@@ -18,7 +18,9 @@ internal static class RetryEligibility
         (session.Pool!.CanRetry || session.Lease.NeedsLivenessProbe || !request.IsSimple)
         && GetPossibleReasons(session, server, request) != RetryReasons.None;
 
-    /// <summary>A read on a standby could only have to run again on the primary, which a copy is enough for.</summary>
+    /// <summary>
+    /// The only possible retry of this standby read is on the primary, so a copy suffices, without interception.
+    /// </summary>
     internal static bool NeedsOnlyCopy(ClientSession session, ServerConnection server, ClientRequest request) =>
         (GetPossibleReasons(session, server, request) & ~RetryReasons.ClosedWhileIdle) == RetryReasons.StandbyRejected
         && request.Length is > 0 and <= RecordedRequests.MaxLength;
@@ -76,15 +78,15 @@ internal static class RetryEligibility
             || request.Input.Length > MaxRequestLength
             || session.TrackedStatements is not { } statements
             || !messages.TryRead(out var type, out var body)
-            || !StatementHeader.TryRead(type, body, out var head)
-            || head.IsPortal
-            || head.Name.IsEmpty
+            || !StatementHeader.TryRead(type, body, out var header)
+            || header.IsPortal
+            || header.Name.IsEmpty
         )
             return false;
         var isOnServer =
             type == FrontendCode.Parse
-                ? statements.WouldReuseCopy(server, body[head.NameEnd..])
-                : statements.ClientStatements.Find(head.Name) is { Shape: ResultShape.Unknown } clientStatement
+                ? statements.WouldReuseCopy(server, body[header.NameEnd..])
+                : statements.ClientStatements.Find(header.Name) is { Shape: ResultShape.Unknown } clientStatement
                     && server.Statements.Has(clientStatement.Statement);
         var executeCount = 0;
         while (isOnServer && messages.TryRead(out type, out _))
@@ -108,7 +110,7 @@ internal static class RetryEligibility
         if (request.IsSimple || !request.Analysis.HasAny(SqlTraits.Dml))
             return request.Analysis.HasAny(SqlTraits.Dml);
 
-        StatementHeader.TryRead(request.Type, request.Body, out var first);
+        StatementHeader.TryRead(request.Type, request.Body, out var firstHeader);
         var messages = request.Messages;
         var isBound = false;
         for (FrontendCode previous = default; messages.TryRead(out var type, out var body); previous = type)
@@ -120,8 +122,8 @@ internal static class RetryEligibility
             {
                 FrontendCode.Parse => previous == default,
                 FrontendCode.Bind or FrontendCode.Describe => !(isBound && type == FrontendCode.Bind)
-                    && StatementHeader.TryRead(type, body, out var head)
-                    && (head.IsPortal || head.Name.SequenceEqual(first.Name)),
+                    && StatementHeader.TryRead(type, body, out var header)
+                    && (header.IsPortal || header.Name.SequenceEqual(firstHeader.Name)),
                 _ => type == FrontendCode.Execute && isBound,
             };
             if (!isExpected)

@@ -111,7 +111,7 @@ internal sealed class ServerLoss
             _isBusy
             && !_commit.IsOnlyBlockControl(_status)
             && (cause == LossCause.Crash || (cause == LossCause.Network && !isFirstLoss));
-        var isCanceled = _server.PendingCancels > 0 || _server.CloseReason == CloseReason.CancelUnconfirmed;
+        var isCanceled = _server.PendingCancelCount > 0 || _server.CloseReason == CloseReason.CancelUnconfirmed;
         var mayRepeat = _outcome == LossOutcome.RolledBack && !isSuspect && !isCanceled;
         var isInBlock = _status != TransactionStatus.Idle || _session.Lease.LostTransaction is not null;
         var error = LossErrors.CreateError(
@@ -152,7 +152,8 @@ internal sealed class ServerLoss
     private RelayResult FailRequest(ErrorFields error)
     {
         if (
-            _server.Replies is not { Count: 1, First: Request.Query or Request.Sync, FirstPending.IsInternal: false }
+            _server.Replies
+                is not { Count: 1, FirstRequest: Request.Query or Request.Sync, FirstPending.IsInternal: false }
             || _commit.GetStatusAfterError(_status) is not { } status
         )
             return EndSession();

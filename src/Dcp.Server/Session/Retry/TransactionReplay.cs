@@ -5,8 +5,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Runs the earlier requests of a transaction again. That counts only if every response is the same as before, because
-/// the client may have used them. On the client's reactor.
+/// Runs the earlier requests of a transaction again. The replay succeeds only if every response is the same as before,
+/// because the client may have acted on the responses. On the client's reactor.
 /// </summary>
 internal static class TransactionReplay
 {

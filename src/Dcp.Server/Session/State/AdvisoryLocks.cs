@@ -6,18 +6,18 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// The clients that use advisory locks on a shared server. A client that holds a lock keeps its server, and so does one
 /// that waits for the lock. Enough of them fill a pool, and then the client that would free the lock gets no server.
-/// The error of clients whose waiting time ends explains this. Any thread.
+/// The wait timeout error explains this to clients. Any thread.
 /// </summary>
 internal static class AdvisoryLocks
 {
-    private static readonly ConditionalWeakTable<ClientSession, SessionStateTracker> s_users = [];
+    private static readonly ConditionalWeakTable<ClientSession, SessionStateTracker> s_trackersBySession = [];
 
     /// <summary>Adds a client that has run a text with the name of an advisory lock function.</summary>
     internal static void Add(ClientSession session, SessionStateTracker tracker) =>
-        s_users.AddOrUpdate(session, tracker);
+        s_trackersBySession.AddOrUpdate(session, tracker);
 
     /// <summary>Removes a client that has given back its server.</summary>
-    internal static void Remove(ClientSession session) => s_users.Remove(session);
+    internal static void Remove(ClientSession session) => s_trackersBySession.Remove(session);
 
     /// <summary>
     /// Explains why a pool has no free server, for a client whose waiting time has ended. Null if locks are not the
@@ -25,20 +25,20 @@ internal static class AdvisoryLocks
     /// </summary>
     internal static string? Describe(Pool pool)
     {
-        var (holding, waiting) = (0, 0);
-        foreach (var (session, tracker) in s_users)
+        var (holderCount, waiterCount) = (0, 0);
+        foreach (var (session, tracker) in s_trackersBySession)
         {
             if (!ReferenceEquals(session.Pool, pool) || session.Lease.Server is null)
                 continue;
             if (tracker.WaitsForLock)
-                waiting++;
+                waiterCount++;
             else
-                holding++;
+                holderCount++;
         }
 
-        return waiting == 0
+        return waiterCount == 0
             ? null
             : $"Of the pool's {pool.Snapshot().InUse} active server connections, advisory lock holders occupy "
-                + $"{holding} and clients waiting for a lock occupy {waiting}.";
+                + $"{holderCount} and clients waiting for a lock occupy {waiterCount}.";
     }
 }

@@ -22,7 +22,7 @@ internal struct PendingProbes
 
     internal void OnInlineResult(StateProbeResult result) => _inlineResult = result;
 
-    /// <summary>Forgets an inline probe whose result the relay has dropped. It then has to run again.</summary>
+    /// <summary>Forgets an inline probe whose result the relay has dropped. The probe then has to run again.</summary>
     internal void DropUnanswered()
     {
         if (Inline is not null && _inlineResult is null)
@@ -36,7 +36,7 @@ internal struct PendingProbes
         return probe;
     }
 
-    /// <summary>Ends the inline probe. Returns its result if it is this probe.</summary>
+    /// <summary>Ends the inline probe. Returns its result if it was the given probe.</summary>
     internal StateProbeResult? TakeInlineResult(StateProbe? probe)
     {
         var result = ReferenceEquals(probe, Inline) ? _inlineResult : null;

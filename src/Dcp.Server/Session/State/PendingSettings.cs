@@ -34,7 +34,7 @@ internal sealed class PendingSettings
     internal bool IsReset =>
         !_isIncomplete && HasSucceeded && _entries.Exists(entry => entry.Kind == StepKind.ResetAll);
 
-    /// <summary>The outcome of the transaction may tell a value, and so spare a probe.</summary>
+    /// <summary>Some values are known once the transaction's outcome is, which may save a probe.</summary>
     internal bool HasDirectChanges => _entries.Exists(entry => entry.IsDirect);
 
     internal bool ChangesRole => _entries.Exists(entry => entry.IsRoleChange);
@@ -49,13 +49,16 @@ internal sealed class PendingSettings
         && !_awaitsExecute
         && !_isUnconfirmed;
 
-    /// <summary>After a RESET: it may be the last change of this setting. True if no entry shows the RESET.</summary>
-    /// <param name="inCode">A function may have reset it, and its entry does not tell a SET from a RESET.</param>
-    internal bool MayHaveReset(string name, bool inCode) =>
+    /// <summary>
+    /// Called after a RESET. True if it may be the last change of this setting, or if no entry records the RESET.
+    /// </summary>
+    /// <param name="includesFunctions">A function may have reset it, and its entry does not tell a SET from a
+    /// RESET.</param>
+    internal bool MayHaveReset(string name, bool includesFunctions) =>
         _entries.FindLastIndex(entry => entry.Name is null || SettingNames.AreEqual(entry.Name, name))
             is >= 0
-                and var last
-            ? _entries[last].Kind != StepKind.Set || (inCode && !_entries[last].IsDirect)
+                and var lastIndex
+            ? _entries[lastIndex].Kind != StepKind.Set || (includesFunctions && !_entries[lastIndex].IsDirect)
             : _entries.TrueForAll(entry => entry.Kind == StepKind.Set);
 
     /// <summary>A statement or its code may have set this setting.</summary>
@@ -154,7 +157,7 @@ internal sealed class PendingSettings
         {
             var (kind, name, value, _) = entry;
 
-            // Another session user has no role.
+            // Changing the session user also resets the role.
             if (name is not null && SettingNames.AreEqual(name, SettingNames.SessionUser))
                 values =
                     kind == StepKind.Set

@@ -26,8 +26,8 @@ internal sealed class PrependedSync
     private readonly ClientSession _session;
 
     /// <summary>A copy of the request, in case it has to run on another server.</summary>
-    private byte[]? _request;
-    private int _length;
+    private byte[]? _requestCopy;
+    private int _requestLength;
     private bool _isCanceled;
 
     internal PrependedSync(ClientSession session)
@@ -37,7 +37,7 @@ internal sealed class PrependedSync
     }
 
     /// <summary>The statements are written, and not all are answered.</summary>
-    internal bool IsSent => _request is not null;
+    internal bool IsSent => _requestCopy is not null;
 
     /// <summary>
     /// The number of the request's bytes that were sent behind them. The rest waits for their responses.
@@ -78,12 +78,12 @@ internal sealed class PrependedSync
             return;
 
         var input = request.Input;
-        input.CopyTo(_request = ArrayPool<byte>.Shared.Rent(input.Length));
-        (_length, SentBytes, _isCanceled) = (input.Length, 0, false);
-        var (desired, before) = (_session.Overrides, server.Overrides);
+        input.CopyTo(_requestCopy = ArrayPool<byte>.Shared.Rent(input.Length));
+        (_requestLength, SentBytes, _isCanceled) = (input.Length, 0, false);
+        var (desired, previousOverrides) = (_session.Overrides, server.Overrides);
         var steps = s_steps ??= [];
         PlanSteps(server, steps);
-        _session.Counters.Restores += desired.Matches(before) ? 0 : 1;
+        _session.Counters.Restores += desired.Matches(previousOverrides) ? 0 : 1;
         var causesReports = (server.Residue.Dirty & DirtyState.Settings) != 0;
         foreach (var (sql, name, _, _) in steps)
         {
@@ -91,7 +91,7 @@ internal sealed class PrependedSync
                 ? sql == SettingsRestore.ResetAll
                 : server.IsReported(name) || ParameterValues.IsRole(name);
 
-            // These count from the beginning of a transaction.
+            // Transaction settings take effect only from the start of a transaction.
             canShareTransaction &= name?.Contains("transaction_", StringComparison.OrdinalIgnoreCase) != true;
         }
 
@@ -117,7 +117,7 @@ internal sealed class PrependedSync
         if (!sharesTransaction)
             Write(server, new("COMMIT"));
         else
-            _session.Lease.ShareTransaction(before);
+            _session.Lease.ShareTransaction(previousOverrides);
 
         if (causesReports)
             server.HoldReports();
@@ -170,13 +170,13 @@ internal sealed class PrependedSync
     /// <summary>Frees the copy of the request.</summary>
     internal void End()
     {
-        if (_request is not null)
+        if (_requestCopy is not null)
         {
-            _request.AsSpan(0, _length).Clear();
-            ArrayPool<byte>.Shared.Return(_request);
+            _requestCopy.AsSpan(0, _requestLength).Clear();
+            ArrayPool<byte>.Shared.Return(_requestCopy);
         }
 
-        _request = null;
+        _requestCopy = null;
         _session.Lease.PrependedSync = null;
     }
 
@@ -202,7 +202,8 @@ internal sealed class PrependedSync
     }
 
     /// <summary>
-    /// A failed prepended sync costs its server, while <see cref="SessionSync"/> can drop the value and continue.
+    /// A server has rejected one of these values before. A failed prepended sync loses its server, whereas <see
+    /// cref="SessionSync"/> can drop the value and continue.
     /// </summary>
     private static bool MayBeRejected(Pool pool, ParameterValues desired)
     {
@@ -254,7 +255,7 @@ internal sealed class PrependedSync
     /// <summary>Gives the server up, and puts the request back into the input.</summary>
     private RelayResult Fail(ServerConnection server, ErrorFields? error)
     {
-        var request = _request.AsSpan(0, Math.Min(SentBytes, _length));
+        var request = _requestCopy.AsSpan(0, Math.Min(SentBytes, _requestLength));
         server.Replies.OnResponse(BackendCode.ErrorResponse);
         RepeatedRequest.ForgetPrepared(_session, null, request);
         _session.Retry?.StopRecording();

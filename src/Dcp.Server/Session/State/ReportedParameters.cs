@@ -27,8 +27,7 @@ internal static class ReportedParameters
     }
 
     /// <summary>
-    /// The same with the server information that the server has reported during an intercepted request or a prepended
-    /// sync.
+    /// Also sends the read-only parameters that were held back during an intercepted request or a prepended sync.
     /// </summary>
     /// <param name="superuser">The value of is_superuser; null if it has not changed.</param>
     internal static void SendChanges(ClientSession session, ParameterValues values, string? superuser)
@@ -36,11 +35,11 @@ internal static class ReportedParameters
         SendChanges(session, values);
         foreach (var (name, value) in session.ToClient.TakeServerInfo())
         {
-            if (name == ParameterValues.Superuser)
+            if (name == ParameterValues.SuperuserName)
                 ReportSuperuser(session, superuser);
             else
                 BackendMessages.WriteParameterStatus(session.Connection, name, value);
-            if (name == TargetRole.InHotStandby)
+            if (name == TargetRole.HotStandbyParameter)
                 session.ToClient.IsReportedStandby = value == "on";
         }
 
@@ -63,7 +62,7 @@ internal static class ReportedParameters
         if (session.Reported.Count == 0)
             return;
 
-        // The client has already written its request by these two.
+        // The client has already encoded its request with these two settings.
         PreserveReportedValue(session, server, SettingNames.Encoding);
         PreserveReportedValue(session, server, SettingNames.StandardStrings);
         if (server.Pool == session.Pool)
@@ -88,21 +87,21 @@ internal static class ReportedParameters
         // Without tracking, every change counts as the client's own, as in PgBouncer.
         if (session.StateTracker is not { } tracker)
             session.OnOverridesChanged(server.AdoptReports(session.Overrides));
-        else if (!server.TryExplainReports() && (tracker.PendingEffects & settingEffects) == 0)
+        else if (!server.TryReconcileReports() && (tracker.PendingEffects & settingEffects) == 0)
             tracker.Record(StateEffects.AnySetting | StateEffects.ChangesScope);
     }
 
     /// <summary>
-    /// Tells a client that was on a standby, and now has a server of a primary, with its next response, as PostgreSQL
-    /// reports a promotion.
+    /// Reports in_hot_standby = off, as PostgreSQL does after a promotion, to a client that has moved from a standby to
+    /// a primary.
     /// </summary>
     internal static void ReportPromotion(ClientSession session)
     {
         session.ToClient.IsReportedStandby = false;
-        BackendMessages.WriteParameterStatus(session.Connection, TargetRole.InHotStandby, "off");
+        BackendMessages.WriteParameterStatus(session.Connection, TargetRole.HotStandbyParameter, "off");
     }
 
-    /// <summary>Makes the value that the client was told its own, if the server has another default.</summary>
+    /// <summary>Turns the value that the client was told into an override, if the server has another default.</summary>
     private static void PreserveReportedValue(SessionVariables session, ServerConnection server, string name)
     {
         if (
@@ -123,6 +122,6 @@ internal static class ReportedParameters
         // A client that has come from another process was already told its server's value.
         if (reported is null)
             return;
-        BackendMessages.WriteParameterStatus(session.Connection, ParameterValues.Superuser, superuser);
+        BackendMessages.WriteParameterStatus(session.Connection, ParameterValues.SuperuserName, superuser);
     }
 }

@@ -6,7 +6,9 @@ internal enum ResetAction : byte
     /// <summary>The client has left nothing, or only settings that are known.</summary>
     None,
 
-    /// <summary>The server was asked, and may only have <see cref="Pools.DirtyState"/>.</summary>
+    /// <summary>
+    /// The server was probed. Only <see cref="Pools.DirtyState"/> may remain, which is reset with the next request.
+    /// </summary>
     Deferred,
 
     Reset,

@@ -42,27 +42,27 @@ internal sealed class ResetRewrite : ResponseRewriter
         // With backslashes, the end of a string may depend on standard_conforming_strings.
         if (sql.Contains((byte)'\\'))
             return null;
-        ResetRewrite? text = null;
-        var from = 0;
+        ResetRewrite? rewrite = null;
+        var copiedOffset = 0;
         var (lost, isLocal) = (ParameterValues.Empty, false);
-        SqlLexer reader = new(sql);
-        while (reader.Read())
+        SqlLexer lexer = new(sql);
+        while (lexer.Read())
         {
-            if (reader.Kind == SqlTokenKind.Semicolon)
+            if (lexer.Kind == SqlTokenKind.Semicolon)
                 continue;
             if (lost.Count > 0)
             {
-                (text ??= new ResetRewrite()).Insert(sql[from..reader.TokenStart], lost, isLocal);
-                from = reader.TokenStart;
+                (rewrite ??= new ResetRewrite()).Insert(sql[copiedOffset..lexer.TokenStart], lost, isLocal);
+                copiedOffset = lexer.TokenStart;
             }
 
-            (lost, isLocal) = ReadReset(ref reader, values);
-            reader.SkipStatement();
+            (lost, isLocal) = ReadReset(ref lexer, values);
+            lexer.SkipStatement();
         }
 
-        text?.RestoredNames.ExceptWith(lost.Names);
-        text?._sql.Write(sql[from..].TrimEnd((byte)0));
-        return text;
+        rewrite?.RestoredNames.ExceptWith(lost.Names);
+        rewrite?._sql.Write(sql[copiedOffset..].TrimEnd((byte)0));
+        return rewrite;
     }
 
     internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
@@ -101,9 +101,9 @@ internal sealed class ResetRewrite : ResponseRewriter
         return isHidden;
     }
 
-    private void Insert(ReadOnlySpan<byte> before, ParameterValues lost, bool isLocal)
+    private void Insert(ReadOnlySpan<byte> precedingSql, ParameterValues lost, bool isLocal)
     {
-        _sql.Write(before);
+        _sql.Write(precedingSql);
         var local = isLocal ? "true" : "false";
         var restoreSql = string.Concat(
             from item in lost.Items.ToArray()
@@ -121,9 +121,9 @@ internal sealed class ResetRewrite : ResponseRewriter
     private static int CountCharacters(ReadOnlySpan<byte> text)
     {
         var count = 0;
-        foreach (var part in text)
+        foreach (var value in text)
         {
-            if ((part & 0xC0) != 0x80)
+            if ((value & 0xC0) != 0x80)
                 count++;
         }
 
@@ -131,9 +131,9 @@ internal sealed class ResetRewrite : ResponseRewriter
     }
 
     /// <summary>The startup parameters that a statement resets, without those that are not ASCII.</summary>
-    private static (ParameterValues Lost, bool IsLocal) ReadReset(ref SqlLexer reader, ParameterValues values)
+    private static (ParameterValues Lost, bool IsLocal) ReadReset(ref SqlLexer lexer, ParameterValues values)
     {
-        if (SetStatement.Read(ref reader) is not { IsDefault: true } reset)
+        if (SetStatement.Read(ref lexer) is not { IsDefault: true } reset)
             return (ParameterValues.Empty, false);
 
         // The session's user is no startup parameter, but resetting it also resets the role. RESET ALL does not.

@@ -14,16 +14,16 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal struct SequenceIsolation
 {
-    /// <summary>The server on which the client may last have taken a number; null if there is none.</summary>
+    /// <summary>The server on which the client may last have called nextval; null if there is none.</summary>
     private ServerConnection? _lastServer;
 
     /// <summary>That server's reset or catalog query after the write; null if it had none.</summary>
     private Task? _pendingReturn;
 
-    /// <summary>The client has discarded its numbers since, without a server.</summary>
+    /// <summary>The client has discarded its sequence values since, without a server.</summary>
     private bool _isDiscarded;
 
-    /// <summary>Null until a client of the pool has asked for a number in a later transaction.</summary>
+    /// <summary>Null until a client of the pool has read a sequence value in a later transaction.</summary>
     private ServerHold? _hold;
 
     /// <summary>The client keeps its server for a read.</summary>
@@ -32,45 +32,45 @@ internal struct SequenceIsolation
     /// <summary>The hold has lasted its longest time.</summary>
     internal readonly bool HasHoldExpired => _hold is { Timer.IsPending: false };
 
-    /// <summary>Records a statement that may take a number.</summary>
+    /// <summary>Records a statement that may call nextval.</summary>
     /// <param name="sql">Empty if the text is unknown.</param>
     internal void OnWrite(ClientSession session, ServerConnection server, ReadOnlySpan<byte> sql)
     {
         server.Residue.OnSequenceUsed(session.Id);
-        if (session.Pool!.SequenceReaders is not { } readers || sql.IsEmpty)
+        if (session.Pool!.SequenceReadPredictor is not { } predictor || sql.IsEmpty)
             return;
 
         var hold = _hold ??= new ServerHold();
         if (hold.ReadCount > 0)
-            (hold.Key, hold.ExpectedReads) = (0, 0);
+            (hold.WriteKey, hold.ExpectedReads) = (0, 0);
 
-        (hold.PreviousKey, hold.Key, hold.ReadCount) = (hold.Key, SequenceReadPredictor.GetKey(sql), 0);
-        if (readers.RecordWrite(hold.Key) is > 0 and var reads)
+        (hold.PreviousWriteKey, hold.WriteKey, hold.ReadCount) = (hold.WriteKey, SequenceReadPredictor.GetKey(sql), 0);
+        if (predictor.RecordWrite(hold.WriteKey) is > 0 and var expectedReads)
         {
             hold.Timer?.Cancel();
-            (hold.ExpectedReads, hold.Timer) = (reads, null);
+            (hold.ExpectedReads, hold.Timer) = (expectedReads, null);
         }
-        else if (hold.Key == hold.PreviousKey)
+        else if (hold.WriteKey == hold.PreviousWriteKey)
         {
             // The write that began the hold has used up its credit.
             hold.ExpectedReads = 0;
         }
     }
 
-    /// <summary>Records a statement that asks for a number.</summary>
-    /// <param name="usedSequence">The present lease may have taken the number itself.</param>
+    /// <summary>Records a statement that calls currval or lastval.</summary>
+    /// <param name="usedSequence">The present lease may have called nextval itself.</param>
     internal readonly void OnCurrval(ClientSession session, bool usedSequence)
     {
         if (!usedSequence && _lastServer is not null)
-            session.Pool!.SequenceReaders ??= new SequenceReadPredictor();
+            session.Pool!.SequenceReadPredictor ??= new SequenceReadPredictor();
 
-        if (_hold is not { Key: not 0 } hold)
+        if (_hold is not { WriteKey: not 0 } hold)
             return;
 
-        // The number may be that of an earlier write, such as an INSERT before an UPDATE.
-        session.Pool!.SequenceReaders!.RecordReads(hold.Key, ++hold.ReadCount);
-        if (hold.PreviousKey != 0)
-            session.Pool.SequenceReaders.RecordReads(hold.PreviousKey, hold.ReadCount);
+        // The value may come from an earlier write, such as an INSERT before an UPDATE.
+        session.Pool!.SequenceReadPredictor!.RecordReads(hold.WriteKey, ++hold.ReadCount);
+        if (hold.PreviousWriteKey != 0)
+            session.Pool.SequenceReadPredictor.RecordReads(hold.PreviousWriteKey, hold.ReadCount);
     }
 
     /// <summary>Keeps the server after a transaction if a read is expected. False if the lease is to end.</summary>
@@ -84,13 +84,13 @@ internal struct SequenceIsolation
             return;
 
         if (HasHoldExpired && hold.ReadCount < hold.ExpectedReads)
-            session.Pool!.SequenceReaders!.RecordExpiredHold(hold.Key, hold.ReadCount);
+            session.Pool!.SequenceReadPredictor!.RecordExpiredHold(hold.WriteKey, hold.ReadCount);
 
         hold.Timer?.Cancel();
         (hold.Timer, hold.ExpectedReads) = (null, 0);
     }
 
-    /// <summary>Records that the client may have taken a number on this server.</summary>
+    /// <summary>Records that the client may have called nextval on this server.</summary>
     /// <param name="pendingReturn">The work that the server does before it is idle.</param>
     internal void OnServerReleased(ClientSession session, ServerConnection server, Task? pendingReturn) =>
         (_lastServer, _pendingReturn, _isDiscarded, session.Waiter.PreferredServerId) = (
@@ -102,7 +102,9 @@ internal struct SequenceIsolation
 
     internal void Discard() => _isDiscarded = _lastServer is not null;
 
-    /// <summary>Checks a server that only this client has used: its numbers may be discarded, or outdated.</summary>
+    /// <summary>
+    /// Checks a server that only this client has used: its sequence values may be discarded, or outdated.
+    /// </summary>
     internal void OnServerLinked(ServerConnection server)
     {
         if (_lastServer != server && _lastServer is not null)
@@ -117,10 +119,10 @@ internal struct SequenceIsolation
     }
 
     /// <summary>
-    /// Removes other clients' numbers before a write that is followed by a read. Otherwise the read would return one
-    /// of them if the write took none.
+    /// Discards other clients' sequence values before a write that is followed by a read. Otherwise the read would
+    /// return one of them if the write took none.
     /// </summary>
-    internal static void Isolate(ClientSession session, ServerConnection server, SequenceReadPredictor readers)
+    internal static void Isolate(ClientSession session, ServerConnection server, SequenceReadPredictor predictor)
     {
         if (
             server.Residue.SequenceOwnerId == session.Id
@@ -132,7 +134,7 @@ internal struct SequenceIsolation
         if (
             session.PeekRequest() is { IsSimple: true } request
             && request.Analysis.HasAny(SqlTraits.UsesSequence)
-            && readers.ExpectsRead(SequenceReadPredictor.GetKey(request.Sql))
+            && predictor.ExpectsRead(SequenceReadPredictor.GetKey(request.Sql))
         )
         {
             server.Residue.MarkDirty(DirtyState.Sequences);
@@ -140,7 +142,7 @@ internal struct SequenceIsolation
         }
     }
 
-    /// <summary>This statement asks for a number, and the server may not have the client's own.</summary>
+    /// <summary>This statement reads a sequence value, and the server may not have the client's own.</summary>
     internal readonly bool NeedsIsolation(ClientSession session, ServerConnection server, StateEffects effects) =>
         // A value that the client has taken in this lease hides the others.
         session.StateTracker
@@ -151,8 +153,8 @@ internal struct SequenceIsolation
         && (server.Residue.SequenceOwnerId != session.Id || CanReturnToLastServer(session, server));
 
     /// <summary>
-    /// Returns to the server with the client's numbers, or makes this one forget those of others. NextRequest: the
-    /// request, still in the input, may run. NeedServer: it waits for another server. SessionEnded: the session has
+    /// Returns to the server with the client's sequence values, or makes this one forget those of others. NextRequest:
+    /// the request, still in the input, may run. NeedServer: it waits for another server. SessionEnded: the session has
     /// ended.
     /// </summary>
     internal static async Task<RelayResult> PrepareForCurrvalAsync(ClientSession session, ServerConnection server)
@@ -196,7 +198,7 @@ internal struct SequenceIsolation
             return false;
 
         hold.Timer ??= session.Reactor.Schedule(
-            session.Pool!.SequenceReaders!.GetHoldTime(hold.Key),
+            session.Pool!.SequenceReadPredictor!.GetHoldTime(hold.WriteKey),
             session.Signal.Set
         );
         return true;
@@ -207,7 +209,7 @@ internal struct SequenceIsolation
         !_isDiscarded && _lastServer?.Residue.LastSequenceUserId == session.Id;
 
     /// <summary>
-    /// The client can exchange this server for the one with its numbers. It tries once for each write.
+    /// The client can exchange this server for the one with its sequence values. It tries once for each write.
     /// </summary>
     private readonly bool CanReturnToLastServer(ClientSession session, ServerConnection server) =>
         server != _lastServer
@@ -220,9 +222,9 @@ internal struct SequenceIsolation
     /// <summary>The client's last writes, and the reads that have followed them.</summary>
     private sealed class ServerHold
     {
-        internal int Key { get; set; }
+        internal int WriteKey { get; set; }
 
-        internal int PreviousKey { get; set; }
+        internal int PreviousWriteKey { get; set; }
 
         internal int ReadCount { get; set; }
 

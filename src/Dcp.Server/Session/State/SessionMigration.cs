@@ -11,9 +11,9 @@ namespace Dcp.Server.Session;
 /// has too many connections, and gives it to the next server when the client sends a request. Meanwhile the client has
 /// no server.
 /// </summary>
-/// <param name="State">The session, in hexadecimal.</param>
+/// <param name="SerializedSession">The session, in hexadecimal.</param>
 /// <param name="IsRestricted">The server only returned it after allow_unsafe_internals was set.</param>
-internal sealed record SessionMigration(string State, bool IsRestricted)
+internal sealed record SessionMigration(string SerializedSession, bool IsRestricted)
 {
     /// <summary>
     /// Returns the session, or NULL if it is too long to be kept: half a megabyte, with its prepared statements.
@@ -29,7 +29,7 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
         server.CloseReason is not null
         && session.Pool!.Settings.MigratesSessions
         && session.RetainsServer
-        && server is { Dialect.CanMigrateSessions: true, IsUsable: true, DedicatedStartup: null }
+        && server is { Dialect.CanMigrateSessions: true, IsUsable: true, DedicatedStartupParameters: null }
         && session.Lease.CanMigrate;
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
         var server = session.Lease.Server!;
         var reason = server.CloseReason!;
         // dcp's own prepared statements are not part of the session, and may already exist on the next server.
-        server.CloseOldestStatements(limit: 0);
+        server.CloseOldestStatements(maxCount: 0);
         var result = await ServerQuery.SyncAsync(server) is { } syncError
             ? new ServerQueryResult { Error = syncError }
             : await ServerQuery.QueryAsync(server, SerializeSql);
@@ -87,7 +87,7 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
             error ??= await ServerQuery.RunAsync(server, AllowInternalsSql);
         error ??= await ServerQuery.RunAsync(
             server,
-            $"SELECT crdb_internal.deserialize_session(decode('{State}','hex'))"
+            $"SELECT crdb_internal.deserialize_session(decode('{SerializedSession}','hex'))"
         );
         if (IsRestricted)
             error ??= await ServerQuery.RunAsync(server, ResetInternalsSql);

@@ -19,7 +19,7 @@ internal static class SessionOverrides
         var values = ParameterValues.Empty;
         foreach (var (name, value) in result.Settings)
         {
-            // The login may not be allowed to set it again, and need not.
+            // A privileged setting at its default need not be restored, and the login may lack the right to set it.
             if (result.PrivilegedAtDefault.Contains(name) && session.LoginValues.Overrides[name] is null)
                 continue;
 
@@ -33,7 +33,7 @@ internal static class SessionOverrides
                 values = values.With(name, server.IsReported(name) ? server.Reported[name]! : value);
         }
 
-        // A list without sources compares spellings. Those defaults never change during a session.
+        // Without setting sources, reported values are compared with their defaults, which never change in a session.
         foreach (var name in server.Dialect.HasSettingSources ? [] : server.Defaults.Reported.Names)
             values = server.MatchesReported(name, values) ? values : values.With(name, server.Reported[name]!);
 
@@ -88,7 +88,7 @@ internal static class SessionOverrides
                 await server.Defaults.LoadAsync(SettingNames.Role);
 
             var loginMaySet =
-                server.GetLoginParameter(ParameterValues.Superuser) == "on"
+                server.GetLoginParameter(ParameterValues.SuperuserName) == "on"
                 || (!session.Overrides.HasRole && tracker.PendingSettings?.SetsDirectly(name) == true);
             var isRestorable = session.Overrides.Has(name, value)
                 ? !tracker.UnrestorableSettings.Contains(name, StringComparer.OrdinalIgnoreCase)

@@ -24,7 +24,7 @@ internal static class SessionStateCapture
         | StateEffects.UnknownSettingName
         | StateEffects.AnySetting;
 
-    /// <summary>The effects that a DISCARD ALL by itself is noted with.</summary>
+    /// <summary>The effects that are recorded for a lone DISCARD ALL.</summary>
     private const StateEffects DiscardEffects = StateEffects.Discards | StateEffects.Resets | StateEffects.ChangesScope;
 
     /// <summary>
@@ -84,12 +84,12 @@ internal static class SessionStateCapture
         )
             categories &= ~StateEffects.Settings;
 
-        var before = session.Overrides;
+        var previousOverrides = session.Overrides;
         if (error is null && server.IsUsable && (categories & StateEffects.Settings) != 0)
             error = await CaptureSettingsAsync(session, server, plan, result);
 
         if (error is null && (categories & StateEffects.Prepares) != 0)
-            tracker.SqlPrepares.Apply(session, server, result, tracker.PendingEffects, before);
+            tracker.SqlPrepares.Apply(session, server, result, tracker.PendingEffects, previousOverrides);
 
         var isReset = plan.NamesToQuery is not null && tracker.PendingSettings is { IsReset: true };
         var effects = tracker.TakePendingEffects();
@@ -125,7 +125,7 @@ internal static class SessionStateCapture
         return !tracker.IsPinned || IsServerSynced(session, server) || await SessionSync.RunAsync(session);
     }
 
-    /// <summary>Asks the server what is not known, unless it has answered that with the client's request.</summary>
+    /// <summary>Probes the server for unknown state, unless the result arrived with the client's response.</summary>
     private static async ValueTask<(ProbePlan, StateProbeResult, ErrorFields?)> GetProbeResultAsync(
         ClientSession session,
         ServerConnection server
@@ -139,7 +139,7 @@ internal static class SessionStateCapture
             (tracker.PendingEffects & StateEffects.Unknown) != 0
             && plan is { IsProbePrepared: true, Probe: { } probe }
             && !server.Statements.Has(probe.Statement)
-                ? server.Statements.Oldest
+                ? server.Statements.FirstParsed
                 : null;
 
         if (session.Lease.Probes.TakeInlineResult(plan.Probe) is { } inlineResult)
@@ -178,8 +178,8 @@ internal static class SessionStateCapture
         if (!server.IsUsable || ReferenceEquals(newPlan.Probe, plan.Probe))
             return (plan, result, null);
 
-        var (second, error) = await RunProbeAsync(session, server, newPlan);
-        return (newPlan, second, error);
+        var (newResult, error) = await RunProbeAsync(session, server, newPlan);
+        return (newPlan, newResult, error);
     }
 
     /// <summary>
@@ -207,7 +207,7 @@ internal static class SessionStateCapture
             overrides = await SessionOverrides.FromFullListAsync(session, server, fullList);
         }
 
-        // A client cannot keep what it has set there.
+        // A client must not keep its own value for the identity setting.
         if (server.Pool.Database.Config.Identity.Setting is { } identitySetting)
             overrides = overrides.Without(identitySetting);
 
@@ -233,11 +233,11 @@ internal static class SessionStateCapture
             (categories & StateEffects.Settings) == 0 ? []
             : isKnown ? tracker.PendingSettings!.GetNamesToQuery(server, server.Pool.Database.Schema.Effects)
             : null;
-        var parts = namesToQuery is null ? categories : categories & ~StateEffects.Settings;
+        var probeParts = namesToQuery is null ? categories : categories & ~StateEffects.Settings;
         if (namesToQuery is [] && (effects & ~DiscardEffects) == 0 && tracker.PendingSettings is { IsDiscarded: true })
-            parts = StateEffects.None;
+            probeParts = StateEffects.None;
 
-        if (parts == StateEffects.None && namesToQuery is [])
+        if (probeParts == StateEffects.None && namesToQuery is [])
             return new ProbePlan(categories, namesToQuery, null, IsProbePrepared: false);
 
         // A client that can prepare any statement could replace the probe, and hide what it leaves to another user.
@@ -255,7 +255,7 @@ internal static class SessionStateCapture
             && tracker.Mode == SessionStateMode.Follow
             && (effects & SettingEffects) == 0;
         var hashedSettings = isLikelyUnchanged ? schema.Effects.Settings : null;
-        parts &= hashedSettings is null ? parts : ~StateEffects.Settings;
+        probeParts &= hashedSettings is null ? probeParts : ~StateEffects.Settings;
         var names = namesToQuery ?? UnlistedSettings.GetNames(session, server);
         if (hashedSettings is not null)
             names = [.. names.Union(server.Pool.SettingsProbeCache.ModuleSettings)];
@@ -263,7 +263,7 @@ internal static class SessionStateCapture
         return new ProbePlan(
             categories,
             namesToQuery,
-            session.Host.StateProbes.GetOrAdd(parts, names, server.Dialect, hashedSettings),
+            session.Host.StateProbes.GetOrAdd(probeParts, names, server.Dialect, hashedSettings),
             isPrepared
         );
     }
@@ -344,7 +344,7 @@ internal static class SessionStateCapture
         if (!ReferenceEquals(pipelined, probe))
             result = plan.IsProbePrepared ? await ServerQuery.QueryAsync(server, probe.Statement, isSent: false) : null;
 
-        // A function may have deallocated it, and then probably all others too.
+        // A function may have deallocated the probe statement, and then probably all others too.
         if (result?.Error?.SqlState == SqlState.InvalidStatementName && server.CanRunQuery)
         {
             server.Statements.Invalidate();
@@ -354,7 +354,8 @@ internal static class SessionStateCapture
         result ??= await ServerQuery.QueryAsync(server, probe.Sql);
         if (result.Error is { IsFatal: false } && server.IsUsable)
         {
-            // No hash then: it would have another statement_timeout in it, and a role may not be allowed to read all.
+            // The retry uses no hash: it would include the changed statement_timeout, and a role may be unable to read
+            // all settings.
             var listsAll = (plan.Categories & StateEffects.Settings) != 0 && plan.NamesToQuery is null;
             var sql = listsAll
                 ? StateProbeSql.Build(plan.Categories, UnlistedSettings.GetNames(session, server), server.Dialect)
@@ -387,7 +388,7 @@ internal static class SessionStateCapture
             session.StateTracker!,
             server.Overrides,
             server.Reported,
-            server.Superuser
+            server.ReportedSuperuser
         );
         foreach (var (name, value) in session.LoginValues.Overrides.Items)
         {
@@ -426,7 +427,9 @@ internal static class SessionStateCapture
             : StateEffects.None;
     }
 
-    /// <summary>Settings and statements that keep the client on its server, and what is configured to do so.</summary>
+    /// <summary>
+    /// The pins for settings and statements that cannot be restored, or that the configured mode pins.
+    /// </summary>
     private static StateEffects GetPolicyPins(ClientSession session, StateEffects categories, StateProbeResult result)
     {
         var tracker = session.StateTracker!;
@@ -441,7 +444,7 @@ internal static class SessionStateCapture
             )
         )
             pins |= StateEffects.Settings;
-        if (result.Prepared.Count > 0 && (pinsAll || session.SqlPrepared.All.Any(text => !text.IsPortable)))
+        if (result.PreparedStatements.Count > 0 && (pinsAll || session.SqlPrepared.All.Any(text => !text.IsPortable)))
             pins |= StateEffects.Prepares;
         return pins;
     }

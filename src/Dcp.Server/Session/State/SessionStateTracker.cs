@@ -6,13 +6,14 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The changes that a client whose server changes may have made to its session, from the analysis of its statements. At
-/// the end of the transaction <see cref="SessionStateCapture"/> captures which state has to follow the client. When the
-/// lease ends in doubt, the server is reset. One for each client; harmless statements need no memory.
+/// Tracks the session changes that a client on shared servers may have made, from the analysis of its statements. At
+/// the end of the transaction <see cref="SessionStateCapture"/> captures the state to restore on its next server. If
+/// the state is uncertain when the lease ends, the server is reset. One for each client; harmless statements need no
+/// memory.
 /// </summary>
 internal sealed class SessionStateTracker(ClientSession session, SessionStateMode mode)
 {
-    private const StateEffects AlwaysCaptured =
+    private const StateEffects AlwaysCapturedEffects =
         StateEffects.AllSessionState
         | StateEffects.Resets
         | StateEffects.Discards
@@ -53,10 +54,10 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>The last of the lease's steps that begin or end a transaction.</summary>
     private StepKind? _lastBlockStep;
 
-    /// <summary>The same for a portal that is bound, and not executed yet.</summary>
+    /// <summary>The begin or end step of a portal that is bound but not executed yet.</summary>
     private StepKind? _boundBlockStep;
-    private bool _usesLocks;
-    private bool _requestsLock;
+    private bool _usesAdvisoryLocks;
+    private bool _requestsAdvisoryLock;
 
     internal SessionStateMode Mode => mode;
 
@@ -72,14 +73,14 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>The effects of the present lease that are not captured yet.</summary>
     internal StateEffects PendingEffects { get; private set; }
 
-    /// <summary>The changes of settings among them; null before the client's first.</summary>
+    /// <summary>The setting changes that are not captured yet; null until the client makes one.</summary>
     internal PendingSettings? PendingSettings { get; private set; }
 
     /// <summary>The most expensive statement of the lease, and the reason.</summary>
     internal StateCause? Cause { get; private set; }
 
     /// <summary>A statement that is not captured yet may have changed the rules for reading texts.</summary>
-    internal bool MayChangeRules { get; private set; }
+    internal bool MayChangeLexerRules { get; private set; }
 
     /// <summary>
     /// The database has refused a probe about this session, so the client keeps its server for good.
@@ -98,7 +99,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal bool IsPinned => Pins != StateEffects.None || session.ActiveStatements is { IsUnnamedOnlyOnServer: true };
 
     /// <summary>The server has not answered a text that may wait for an advisory lock. Any thread.</summary>
-    internal bool WaitsForLock => _requestsLock && session.Lease.Server is { Replies.IsBusy: true };
+    internal bool WaitsForLock => _requestsAdvisoryLock && session.Lease.Server is { Replies.IsBusy: true };
 
     /// <summary>The state has to be captured before another client gets the server, or this client continues.</summary>
     internal bool NeedsCapture =>
@@ -109,7 +110,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private SchemaCache Schema => session.Pool!.Database.Schema;
 
     private StateEffects CapturedEffects =>
-        AlwaysCaptured
+        AlwaysCapturedEffects
         | (
             session.SqlPrepared.Count > 0 || session.Lease.Server is { SqlPrepared.Count: > 0 }
                 ? StateEffects.Deallocates
@@ -152,7 +153,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             session.Lease.Sequences.OnWrite(session, session.Lease.Server!, sql);
         }
 
-        if (_requestsLock || analysis.HasAny(SqlTraits.UsesAdvisoryLock))
+        if (_requestsAdvisoryLock || analysis.HasAny(SqlTraits.UsesAdvisoryLock))
             TrackLocks(analysis);
 
         if (
@@ -182,7 +183,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         _boundBlockStep = null;
     }
 
-    /// <summary>Records a Parse whose statement is not tracked. Any Execute may run any of them from then on.</summary>
+    /// <summary>
+    /// Records a Parse whose statement is not tracked. From then on, any Execute may run any such statement.
+    /// </summary>
     internal void OnUntrackedParse(in SqlAnalysis analysis)
     {
         _untrackedEffects |= GetDeferredEffects(analysis);
@@ -234,7 +237,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             _scopeVersion++;
 
         if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
-            MayChangeRules = true;
+            MayChangeLexerRules = true;
 
         if ((effects & (StateEffects.TempObjects | StateEffects.Unknown)) != 0)
             session.Lease.Server!.Residue.OnTempTableUsed();
@@ -265,7 +268,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         PendingSettings?.Clear();
         _lastBlockStep = _boundBlockStep = null;
         SqlPrepares = default;
-        MayChangeRules = false;
+        MayChangeLexerRules = false;
         return effects;
     }
 
@@ -298,15 +301,17 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         _unverifiedEffects |= StateEffects.NotResettable;
     }
 
-    /// <summary>Ends the notes of a lease, and says which reset the server needs before the next client.</summary>
+    /// <summary>
+    /// Clears the tracking of a lease, and returns which reset the server needs before the next client.
+    /// </summary>
     /// <param name="isDisconnecting">The client disconnects, so its state was not asked for and is not needed.</param>
     internal ResetAction EndLease(bool isDisconnecting)
     {
         var leavesState = isDisconnecting && (IsPinned || NeedsCapture);
-        if (_usesLocks)
+        if (_usesAdvisoryLocks)
             AdvisoryLocks.Remove(session);
 
-        _usesLocks = _requestsLock = UsedSequence = false;
+        _usesAdvisoryLocks = _requestsAdvisoryLock = UsedSequence = false;
         TakePendingEffects();
         OnTransactionEnded();
         var unverified = _unverifiedEffects;
@@ -369,11 +374,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private void TrackLocks(in SqlAnalysis analysis)
     {
         // With several texts in one batch, any of them may be the one that waits.
-        _requestsLock = analysis.HasAny(SqlTraits.WaitsForLock) || WaitsForLock;
-        if (_usesLocks || (!_requestsLock && (analysis.AllEffects & StateEffects.AdvisoryLocks) == 0))
+        _requestsAdvisoryLock = analysis.HasAny(SqlTraits.WaitsForLock) || WaitsForLock;
+        if (_usesAdvisoryLocks || (!_requestsAdvisoryLock && (analysis.AllEffects & StateEffects.AdvisoryLocks) == 0))
             return;
 
-        _usesLocks = true;
+        _usesAdvisoryLocks = true;
         AdvisoryLocks.Add(session, this);
     }
 
@@ -418,7 +423,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
                 _preparedEffects |= GetDeferredEffects(analysis) & ~StateEffects.Prepares;
 
             var isCostlier =
-                (effects & ~PendingEffects & StateEffects.Unknown) != 0 || (PendingEffects & AlwaysCaptured) == 0;
+                (effects & ~PendingEffects & StateEffects.Unknown) != 0
+                || (PendingEffects & AlwaysCapturedEffects) == 0;
             Cause = isCostlier ? details.StateCause ?? Cause : Cause ?? details.StateCause;
             _hasUnanalyzedSql |= ReferenceEquals(details, SqlAnalysis.TooLong.Details);
             RecordSchemaChanges(details);
@@ -443,7 +449,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     {
         if (step.Kind is StepKind.ResetAll or StepKind.DiscardAll)
         {
-            hasEntries = MayChangeRules = true;
+            hasEntries = MayChangeLexerRules = true;
             SqlPrepares.OnSettingChanged(null, mayBeLocal: false);
             AddPendingSetting(new(step.Kind, IsDirect: true));
             return StateEffects.Resets | StateEffects.ChangesScope;
@@ -452,11 +458,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (step.Kind is not (StepKind.Set or StepKind.Reset))
             return StateEffects.None;
 
-        var rules = session.Reported.Rules | (MayChangeRules ? LexerRules.Uncertain : LexerRules.Standard);
+        var rules = session.Reported.Rules | (MayChangeLexerRules ? LexerRules.Uncertain : LexerRules.Standard);
         var name = step.Name.GetText(bind, rules);
         var isLocal = step.IsLocal.GetBoolean(bind);
         SqlPrepares.OnSettingChanged(name, mayBeLocal: isLocal != false);
-        MayChangeRules |=
+        MayChangeLexerRules |=
             name is null
             || SettingNames.AreEqual(name, SettingNames.StandardStrings)
             || SettingNames.AreEqual(name, SettingNames.Encoding);
@@ -500,7 +506,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         var name = entry.Name!;
         AddPendingSetting(entry);
         session.RecordSettingUse(name);
-        MayChangeRules |=
+        MayChangeLexerRules |=
             SettingNames.AreEqual(name, SettingNames.StandardStrings)
             || SettingNames.AreEqual(name, SettingNames.Encoding);
         return (entry.Kind == StepKind.Set ? StateEffects.Settings : StateEffects.Resets)
@@ -521,7 +527,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             && (_lastBlockStep == StepKind.Begin || replies.Status != TransactionStatus.Idle);
         (PendingSettings ??= new PendingSettings()).Add(entry, isInBlock);
 
-        // The error that makes the server skip this statement has already been heard.
+        // The error that makes the server skip this statement has already been received.
         if (replies.IsIgnoringRequests)
             PendingSettings.MarkUnconfirmed();
     }

@@ -13,7 +13,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class SessionSync
 {
-    private const int MaxRejected = 100;
+    private const int MaxRejectedSettings = 100;
 
     /// <summary>
     /// Client and server already have the same state. Equal sets are replaced by one object, which makes the next
@@ -43,7 +43,7 @@ internal static class SessionSync
             return false;
         server.ReplaceOverrides(ParameterValues.Canonicalize(session.Overrides, server.Overrides));
         session.OnOverridesChanged(server.Overrides);
-        server.OnListening(session.Channels);
+        server.OnChannelsChanged(session.Channels);
         return true;
     }
 
@@ -87,7 +87,7 @@ internal static class SessionSync
             error = await ServerQuery.RunAsync(server, server.Channels.GetSyncSql(session.Channels));
             if (error is not null)
                 return session.Lease.Fail(CloseReason.ListenFailed, error);
-            server.OnListening(session.Channels);
+            server.OnChannelsChanged(session.Channels);
         }
 
         if (session.ReadRouter is { MovedTransaction: { } moved })
@@ -175,7 +175,7 @@ internal static class SessionSync
 
     private static void DropRejectedSetting(ClientSession session, Pool pool, string name, ErrorFields error)
     {
-        if (pool.RejectedSettings.Count < MaxRejected)
+        if (pool.RejectedSettings.Count < MaxRejectedSettings)
             pool.RejectedSettings = pool.RejectedSettings.With(name, session.Overrides[name]!);
 
         session.DropSetting(name, pool.Database.Schema.CustomSettings.GetBit(name));
@@ -222,7 +222,8 @@ internal static class SessionSync
             return true;
         }
 
-        // Only the client's own values are its own fault. The other steps remove those of earlier clients.
+        // Only a step that sets one of the client's values is the client's fault. The others remove earlier clients'
+        // values.
         var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
         var isCausedByOtherClient =
             failedStep is { Sql: not null }
@@ -264,9 +265,9 @@ internal static class SessionSync
             return error;
 
         List<SqlPreparedStatement> prepared = [];
-        foreach (var text in session.SqlPrepared.All)
+        foreach (var statement in session.SqlPrepared.All)
         {
-            if (server.SqlPrepared.Find(text.Name) is { } current && current.CanServe(text))
+            if (server.SqlPrepared.Find(statement.Name) is { } current && current.CanServe(statement))
             {
                 prepared.Add(current);
                 continue;
@@ -274,15 +275,15 @@ internal static class SessionSync
 
             var scope = session
                 .Overrides.Where(name => !SqlPreparedStatement.IsScopeSetting(name))
-                .WithAll(ParameterValues.From(text.Scope));
+                .WithAll(ParameterValues.From(statement.Scope));
             var prepareError = (await SettingsRestore.RunAsync(server, scope)).Error
-                ?? await ServerQuery.RunAsync(server, text.Sql);
+                ?? await ServerQuery.RunAsync(server, statement.Sql);
             if (prepareError is null)
-                prepared.Add(text with { PreparedAt = LogicalClock.Next() });
+                prepared.Add(statement with { PreparedAt = LogicalClock.Next() });
             else if (!server.IsUsable)
                 return prepareError;
             else
-                text.Error = ErrorFields.Create(
+                statement.Error = ErrorFields.Create(
                     "ERROR",
                     prepareError.SqlState,
                     prepareError.Message,

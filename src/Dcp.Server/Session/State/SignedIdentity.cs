@@ -9,15 +9,15 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The name of a client, signed for the database's row-level security. A client may change any setting, so a function
-/// in the database checks the signature. It includes the number of the server's process: on another one it is
-/// worthless. The value is sent as a parameter, because all clients of a role can read each other's queries, but not
-/// their parameters.
+/// in the database checks the signature. The signature covers the server's process id, so it is invalid on any other
+/// server. The value is sent as a parameter, because all clients of a role can read each other's queries, but not their
+/// parameters.
 /// </summary>
 internal sealed class SignedIdentity
 {
     private readonly IdentityConfig _config;
     private readonly string _sql;
-    private readonly byte[]? _name;
+    private readonly byte[]? _nameBytes;
 
     /// <param name="name">Null: the client has proved no name of the wanted kind, and the database gets none.</param>
     internal SignedIdentity(IdentityConfig config, string? name)
@@ -25,7 +25,7 @@ internal sealed class SignedIdentity
         _config = config;
         Name = name;
         _sql = $"SELECT pg_catalog.set_config({Quote.Literal(config.Setting!)},$1,false)";
-        _name = name is null ? null : Encoding.UTF8.GetBytes(name);
+        _nameBytes = name is null ? null : Encoding.UTF8.GetBytes(name);
     }
 
     internal string? Name { get; }
@@ -34,7 +34,7 @@ internal sealed class SignedIdentity
     /// After a login: refuses clients without a name of the kind that the entry asks for, and those that send a value
     /// of their own. False: the session is over.
     /// </summary>
-    internal static bool Check(ClientSession session, DatabaseConfig entry)
+    internal static bool CheckLogin(ClientSession session, DatabaseConfig entry)
     {
         if (entry.Identity.Setting is not { } setting)
             return true;
@@ -82,12 +82,12 @@ internal sealed class SignedIdentity
     /// <summary>The value of the setting for a server's process; empty without a name.</summary>
     internal string Sign(int processId)
     {
-        if (_name is null)
+        if (_nameBytes is null)
             return "";
-        byte[] message = [.. Encoding.ASCII.GetBytes($"{processId}:"), .. _name];
+        byte[] message = [.. Encoding.ASCII.GetBytes($"{processId}:"), .. _nameBytes];
         // Hexadecimal digits are the same in every client_encoding.
         var signature = HMACSHA256.HashData(_config.Key!.Bytes, message);
-        return Convert.ToHexStringLower(signature) + Convert.ToHexStringLower(_name);
+        return Convert.ToHexStringLower(signature) + Convert.ToHexStringLower(_nameBytes);
     }
 
     private static string? GetName(IdentityConfig config, ClientIdentity identity) =>

@@ -6,21 +6,21 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The PREPARE statements of a transaction. A statement can only be prepared again elsewhere if the settings with which
-/// the database read its text are known, and those are the settings at the end of the transaction unless they
-/// changed around it.
+/// the database read its text are known, and those are the settings at the end of the transaction unless the
+/// transaction changed them.
 /// </summary>
 internal struct SqlPrepareTracker
 {
     private List<string>? _names;
-    private ParseDependencies _changed;
-    private ParseDependencies _changedLocally;
-    private ParseDependencies _unsure;
+    private ParseDependencies _changedDependencies;
+    private ParseDependencies _locallyChangedDependencies;
+    private ParseDependencies _uncertainDependencies;
     private bool _hasFailed;
 
     /// <summary>Records a PREPARE in a text with this analysis.</summary>
     internal void OnPrepare(in SqlAnalysis analysis)
     {
-        _unsure |= _changedLocally;
+        _uncertainDependencies |= _locallyChangedDependencies;
         _names ??= [];
         foreach (var reference in analysis.StatementReferences)
         {
@@ -33,72 +33,76 @@ internal struct SqlPrepareTracker
     internal void OnSettingChanged(string? name, bool mayBeLocal)
     {
         var affected = AffectedBy(name);
-        _changed |= affected;
-        _changedLocally |= mayBeLocal ? affected : ParseDependencies.None;
-        _unsure |= _names is null ? ParseDependencies.None : affected;
+        _changedDependencies |= affected;
+        _locallyChangedDependencies |= mayBeLocal ? affected : ParseDependencies.None;
+        _uncertainDependencies |= _names is null ? ParseDependencies.None : affected;
     }
 
     /// <summary>Records an error or a rollback, which undoes settings but not PREPARE.</summary>
     internal void OnRollback()
     {
         if (_names is not null)
-            (_unsure, _hasFailed) = (_unsure | _changed, true);
+            (_uncertainDependencies, _hasFailed) = (_uncertainDependencies | _changedDependencies, true);
     }
 
     /// <summary>Applies the server's list of statements to the client and the server.</summary>
-    /// <param name="before">The client's overrides before the transaction.</param>
+    /// <param name="previousOverrides">The client's overrides before the transaction.</param>
     internal readonly void Apply(
         ClientSession session,
         ServerConnection server,
         StateProbeResult result,
         StateEffects effects,
-        ParameterValues before
+        ParameterValues previousOverrides
     )
     {
         KeyValuePair<string, string>[] scope = server.Dialect.ListsPrepareVerbatim
             ? [.. session.Overrides.Where(SqlPreparedStatement.IsScopeSetting).Items]
             : [];
-        var unsure = _unsure;
+        var uncertain = _uncertainDependencies;
         if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
         {
-            foreach (var name in before.Names.Concat(session.Overrides.Names))
-                unsure |= before[name] == session.Overrides[name] ? ParseDependencies.None : AffectedBy(name);
+            foreach (var name in previousOverrides.Names.Concat(session.Overrides.Names))
+                uncertain |=
+                    previousOverrides[name] == session.Overrides[name] ? ParseDependencies.None : AffectedBy(name);
         }
 
         var mayHaveDeallocated = (effects & (StateEffects.Deallocates | StateEffects.Discards)) != 0;
-        List<SqlPreparedStatement> clientTexts = [],
-            serverTexts = [];
-        foreach (var (name, listed) in result.Prepared)
+        List<SqlPreparedStatement> clientStatements = [],
+            serverStatements = [];
+        foreach (var (name, listedSql) in result.PreparedStatements)
         {
-            var text = SqlPreparedStatement.Create(name, listed, scope, unsure);
+            var statement = SqlPreparedStatement.Create(name, listedSql, scope, uncertain);
             var current = server.SqlPrepared.Find(name);
-            var old = current?.Sql == text.Sql || current?.Sql == listed ? current : null;
-            if (old is not null && mayHaveDeallocated && _names?.Contains(name) == true)
+            var existing = current?.Sql == statement.Sql || current?.Sql == listedSql ? current : null;
+            if (existing is not null && mayHaveDeallocated && _names?.Contains(name) == true)
             {
                 // After an error it is unknown whether the statement was replaced, which matters if they differ.
-                if (_hasFailed && !(old.IsPortable && old.HasScope(scope)))
-                    text = text with { IsPortable = false };
+                if (_hasFailed && !(existing.IsPortable && existing.HasScope(scope)))
+                    statement = statement with { IsPortable = false };
 
-                old = null;
+                existing = null;
             }
 
             // The whole query has the effects of both candidates.
-            if (old is null && _hasFailed && SqlPreparedStatement.PreparesTwice(listed, name))
-                text = text with { Sql = listed, IsPortable = false };
+            if (existing is null && _hasFailed && SqlPreparedStatement.PreparesTwice(listedSql, name))
+                statement = statement with { Sql = listedSql, IsPortable = false };
 
-            clientTexts.Add(old is null ? text : session.SqlPrepared.Find(name) ?? text);
-            serverTexts.Add(old ?? text);
+            clientStatements.Add(existing is null ? statement : session.SqlPrepared.Find(name) ?? statement);
+            serverStatements.Add(existing ?? statement);
         }
 
         // A statement that this server could not prepare, perhaps because its table is missing, is still the client's.
-        foreach (var text in mayHaveDeallocated ? [] : session.SqlPrepared.All)
+        foreach (var statement in mayHaveDeallocated ? [] : session.SqlPrepared.All)
         {
-            if (server.SqlPrepared.Find(text.Name) is null && !clientTexts.Exists(other => other.Name == text.Name))
-                clientTexts.Add(text);
+            if (
+                server.SqlPrepared.Find(statement.Name) is null
+                && !clientStatements.Exists(other => other.Name == statement.Name)
+            )
+                clientStatements.Add(statement);
         }
 
-        session.OnSqlPrepared(SqlPreparedStatements.From(clientTexts));
-        server.OnSqlPrepared(SqlPreparedStatements.From(serverTexts));
+        session.OnSqlPrepared(SqlPreparedStatements.From(clientStatements));
+        server.OnSqlPrepared(SqlPreparedStatements.From(serverStatements));
     }
 
     /// <summary>The parts of a text whose meaning depends on a setting; null for any.</summary>

@@ -13,15 +13,15 @@ namespace Dcp.Server.Session;
 /// Settings of connect_query count as startup parameters too.
 /// </summary>
 /// <param name="values">The client's overrides at the end of its login.</param>
-/// <param name="canQueryServer">The server can be asked which parameters it has lost. Otherwise all are set that it may
-/// have lost.</param>
+/// <param name="canQueryServer">The server can be asked which parameters it has lost. Otherwise every parameter that it
+/// may have lost is set again.</param>
 internal sealed class StartupDefaults(ParameterValues values, bool canQueryServer)
 {
     /// <summary>The effect of the present request if it changes a single setting.</summary>
     private SessionStep? _singleChange;
     private bool _mayReset;
 
-    /// <summary>The parameters that the server has lost, as far as known.</summary>
+    /// <summary>The server is known to have lost all the parameters.</summary>
     private bool _areAllLost;
     private string? _singleLostName;
 
@@ -87,8 +87,8 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         _resetNames?.RemoveWhere(name => overrides[name] is { } value && server.Defaults.IsDefault(name, value));
 
     /// <summary>Records a statement that is sent.</summary>
-    /// <param name="isAlone">The server runs nothing else until it has answered.</param>
-    internal void OnStatement(in SqlAnalysis analysis, bool isAlone, Dialect dialect)
+    /// <param name="isOnlyRequest">The server runs nothing else until it has answered.</param>
+    internal void OnStatement(in SqlAnalysis analysis, bool isOnlyRequest, Dialect dialect)
     {
         if (analysis.Details is null && !analysis.CodeMayReset)
             return;
@@ -111,7 +111,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
             return;
 
         var isSingleChange =
-            isAlone
+            isOnlyRequest
             && !_mayReset
             && analysis.HasAny(SqlTraits.LocallyAnswerable)
             && analysis.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var settingName }]
@@ -170,8 +170,8 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         && server.Replies.Status is TransactionStatus.Idle or TransactionStatus.InTransaction;
 
     /// <summary>
-    /// Sets the parameters again that a RESET has removed. Values that the client has set since, and not reset, stay;
-    /// the server is asked which. False if the session has ended; the server is then closed.
+    /// Sets the parameters again that a RESET has removed. Values that the client has set since are kept; a probe finds
+    /// out which these are. False if the session has ended; the server is then closed.
     /// </summary>
     internal async Task<bool> RestoreAsync(ClientSession session)
     {

@@ -22,7 +22,9 @@ internal static class UnlistedSettings
             .. custom,
             .. from name in startup.Values.Names
             where !ParameterValues.IsRole(name) && !SettingNames.IsCustom(name)
-            where !startup.NeedsRestore || pending?.MayHaveReset(name, inCode: startup.MayHaveReset(name)) == false
+            where
+                !startup.NeedsRestore
+                || pending?.MayHaveReset(name, includesFunctions: startup.MayHaveReset(name)) == false
             select name,
         ];
     }

@@ -3,7 +3,9 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.Session;
 
-/// <summary>The statement that a request counts for: all that a client sends up to a ReadyForQuery.</summary>
+/// <summary>
+/// The statement to which a request is attributed. A request is all that a client sends up to a ReadyForQuery.
+/// </summary>
 internal struct SentStatement
 {
     /// <summary>The meaning of a statement for its request. The highest one counts.</summary>
@@ -50,7 +52,9 @@ internal struct SentStatement
             (Entry, _role) = (entry, Role.Auxiliary);
     }
 
-    /// <summary>The one of two requests, answered at the same moment, that probably took the time.</summary>
+    /// <summary>
+    /// Orders two requests that were answered together, so that the one that probably took the time comes first.
+    /// </summary>
     internal static (SentStatement Main, SentStatement Other) OrderByRole(SentStatement first, SentStatement second) =>
         second._role > first._role ? (second, first) : (first, second);
 }

@@ -19,14 +19,15 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
     /// <summary>The beginning of the next message is unknown until the server has answered everything.</summary>
     private const long UnknownOffset = long.MinValue / 2;
 
-    private readonly Queue<SentStatement> _sent = new(1);
+    private readonly Queue<SentStatement> _pendingStatements = new(1);
     private SentStatement _current;
 
     /// <summary>Bytes of the input before the next message to look at.</summary>
     private long _nextOffset = UnknownOffset;
 
     /// <summary>
-    /// The unnamed statement. Only its comment is as new as the call: a named one is prepared once for many.
+    /// The unnamed statement. Only its trace comment belongs to the current call, because a named one is prepared once
+    /// for many calls.
     /// </summary>
     private (QueryStatsEntry? Entry, TraceParent Trace) _unnamed;
 
@@ -48,7 +49,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
     {
         if (isServerIdle)
         {
-            _sent.Clear();
+            _pendingStatements.Clear();
             _current = default;
             // The rest of a message must not be taken for another one, because it may contain values.
             _nextOffset = session.ToServer.IsBetweenMessages ? 0 : UnknownOffset;
@@ -65,7 +66,9 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
                 return;
             Scan(type, body);
             _nextOffset =
-                length < MessageScanner.HeaderSize || _sent.Count > MaxPending ? UnknownOffset : _nextOffset + length;
+                length < MessageScanner.HeaderSize || _pendingStatements.Count > MaxPending
+                    ? UnknownOffset
+                    : _nextOffset + length;
         }
     }
 
@@ -75,7 +78,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
     /// <summary>The statement of the oldest request, which is answered now.</summary>
     internal SentStatement Dequeue()
     {
-        if (_sent.TryDequeue(out var statement))
+        if (_pendingStatements.TryDequeue(out var statement))
             return statement;
         statement.RecordExecution(table, table.GetOrAdd(owner, StoredFingerprint.Unknown));
         return statement;
@@ -97,17 +100,17 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
                 RecordExecution(table.GetOrAdd(owner, body), ParseTrace(body));
                 EndRequest();
                 break;
-            case FrontendCode.Parse when StatementHeader.TryRead(type, body, out var head):
-                var sql = body[head.NameEnd..];
+            case FrontendCode.Parse when StatementHeader.TryRead(type, body, out var header):
+                var sql = body[header.NameEnd..];
                 var entry = table.GetOrAdd(owner, sql);
                 _current.RecordAuxiliary(entry);
-                if (head.Name.IsEmpty)
+                if (header.Name.IsEmpty)
                     _unnamed = (entry, ParseTrace(sql));
                 else
-                    Remember(head.Name, entry);
+                    RememberNamed(header.Name, entry);
                 break;
-            case FrontendCode.Bind when StatementHeader.TryRead(type, body, out var head):
-                var (found, trace) = head.Name.IsEmpty ? _unnamed : (Find(head.Name), default);
+            case FrontendCode.Bind when StatementHeader.TryRead(type, body, out var header):
+                var (found, trace) = header.Name.IsEmpty ? _unnamed : (Find(header.Name), default);
                 RecordExecution(found ?? table.GetOrAdd(owner, StoredFingerprint.Unknown), trace);
                 break;
             case FrontendCode.Execute:
@@ -129,11 +132,11 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
 
     private void EndRequest()
     {
-        _sent.Enqueue(_current);
+        _pendingStatements.Enqueue(_current);
         _current = default;
     }
 
-    private void Remember(ReadOnlySpan<byte> name, QueryStatsEntry entry)
+    private void RememberNamed(ReadOnlySpan<byte> name, QueryStatsEntry entry)
     {
         if (session.TrackedStatements is not null)
             _lastParsed = (StatementName.Truncate(name).ToArray(), entry);

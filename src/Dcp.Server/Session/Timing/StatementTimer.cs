@@ -14,8 +14,8 @@ internal sealed class StatementTimer
 {
     private readonly ClientSession _session;
     private readonly StatementOwner _owner;
-    private readonly QueryStatsTable _stats;
-    private readonly SentStatements _sent;
+    private readonly QueryStatsTable _statsTable;
+    private readonly SentStatements _sentStatements;
 
     /// <summary>The time from which a call is logged, in ticks of the clock.</summary>
     private long _slowThreshold;
@@ -26,38 +26,38 @@ internal sealed class StatementTimer
 
     private long? _blockedAt;
     private long _blockedTicks;
-    private long _rows;
-    private int _errors;
+    private long _rowCount;
+    private int _errorCount;
     private string? _sqlState;
 
     private StatementTimer(ClientSession session)
     {
         _session = session;
         _owner = new StatementOwner(session.Pool!.Database.Name, session.Pool.User.Name);
-        _stats = session.Host.GetQueryStats(session.Reactor);
-        _sent = new SentStatements(session, _owner, _stats);
+        _statsTable = session.Host.GetQueryStats(session.Reactor);
+        _sentStatements = new SentStatements(session, _owner, _statsTable);
     }
 
-    /// <summary>The client has logged in, or a setting may have changed.</summary>
+    /// <summary>Creates, updates or removes a client's timer, after its login or a configuration change.</summary>
     internal static void Configure(ClientSession session)
     {
         var settings = session.Host.Settings;
-        var traces = session.Host.Registry.Config.Metrics is { TracesEndpoint: not null } metrics ? metrics : null;
+        var traceConfig = session.Host.Registry.Config.Metrics is { TracesEndpoint: not null } metrics ? metrics : null;
         var timer =
-            settings.LogSlowStatements > TimeSpan.Zero || settings.TrackStatements || traces is not null
+            settings.SlowStatementThreshold > TimeSpan.Zero || settings.TrackStatements || traceConfig is not null
                 ? session.Lease.StatementTimer ?? new StatementTimer(session)
                 : null;
-        timer?.Configure(settings, traces);
+        timer?.Configure(settings, traceConfig);
         session.Lease.StatementTimer = session.ToClient.StatementTimer = timer;
     }
 
-    private void Configure(PoolerSettings settings, MetricsConfig? traces)
+    private void Configure(PoolerSettings settings, MetricsConfig? traceConfig)
     {
-        var threshold = settings.LogSlowStatements;
+        var threshold = settings.SlowStatementThreshold;
         _slowThreshold = threshold > TimeSpan.Zero ? _session.Reactor.ToTicks(threshold) : long.MaxValue;
         _tracksStats = settings.TrackStatements;
-        _sampleRatio = traces?.TraceSampleRate;
-        _sent.ReadsTraces = traces is not null;
+        _sampleRatio = traceConfig?.TraceSampleRate;
+        _sentStatements.ReadsTraces = traceConfig is not null;
     }
 
     /// <inheritdoc cref="SentStatements.Scan(ReadOnlySpan{byte}, bool)"/>
@@ -69,11 +69,11 @@ internal sealed class StatementTimer
             _blockedAt = null;
         }
 
-        _sent.Scan(input, isServerIdle);
+        _sentStatements.Scan(input, isServerIdle);
     }
 
     /// <inheritdoc cref="SentStatements.OnBytesSent"/>
-    internal void OnBytesSent(int count) => _sent.OnBytesSent(count);
+    internal void OnBytesSent(int count) => _sentStatements.OnBytesSent(count);
 
     /// <summary>The server's input is about to be passed on, unless the client is slow to read.</summary>
     internal void OnServerInput(bool isBlocked)
@@ -95,38 +95,38 @@ internal sealed class StatementTimer
     internal void OnCommandComplete(ReadOnlySpan<byte> tag)
     {
         if (Utf8Parser.TryParse(tag[(tag.LastIndexOf((byte)' ') + 1)..], out long rows, out _))
-            _rows += rows;
+            _rowCount += rows;
     }
 
     /// <summary>A statement has failed.</summary>
     /// <param name="error">The body of ErrorResponse; empty if it is long.</param>
     internal void OnError(ReadOnlySpan<byte> error)
     {
-        _errors++;
+        _errorCount++;
         if (_sampleRatio is not null)
             _sqlState ??= ErrorFields.TryParse(error, out var fields) ? fields!.SqlState : "";
     }
 
-    /// <summary>Requests are answered. Ticks of the clock.</summary>
-    /// <param name="requests">The number of requests that were answered at this moment.</param>
+    /// <summary>Records answered requests. Times are in clock ticks.</summary>
+    /// <param name="requestCount">The number of requests that were answered at this moment.</param>
     /// <param name="waited">Time until the client had a server.</param>
-    /// <param name="elapsed">Time from then on.</param>
-    internal void OnCompleted(int requests, long waited, long elapsed)
+    /// <param name="elapsed">Time since the client had a server.</param>
+    internal void OnCompleted(int requestCount, long waited, long elapsed)
     {
-        var sending = Math.Min(_blockedTicks, elapsed);
+        var sendTicks = Math.Min(_blockedTicks, elapsed);
         CallStats stats = new()
         {
-            Errors = _errors,
-            Rows = _rows,
+            Errors = _errorCount,
+            Rows = _rowCount,
             WaitTime = waited,
-            DatabaseTime = elapsed - sending,
-            SendTime = sending,
+            DatabaseTime = elapsed - sendTicks,
+            SendTime = sendTicks,
             MaxTime = waited + elapsed,
         };
-        var main = _sent.Dequeue();
-        for (; requests > 1; requests--)
+        var main = _sentStatements.Dequeue();
+        for (; requestCount > 1; requestCount--)
         {
-            (main, var other) = SentStatement.OrderByRole(main, _sent.Dequeue());
+            (main, var other) = SentStatement.OrderByRole(main, _sentStatements.Dequeue());
             Record(other, default, null);
         }
 
@@ -139,14 +139,14 @@ internal sealed class StatementTimer
     /// </summary>
     internal void OnAbandoned(long waited, long elapsed)
     {
-        if (_errors == 0)
+        if (_errorCount == 0)
             OnError(default);
         OnCompleted(1, waited, elapsed);
     }
 
     private void Reset()
     {
-        _blockedTicks = _rows = _errors = 0;
+        _blockedTicks = _rowCount = _errorCount = 0;
         _sqlState = null;
     }
 
@@ -156,7 +156,7 @@ internal sealed class StatementTimer
             return;
         stats.Calls = sent.IsCall ? 1 : 0;
         if (_tracksStats)
-            _stats.Add(entry, stats);
+            _statsTable.Add(entry, stats);
         if (stats.TotalTime >= _slowThreshold)
             LogSlow(entry, stats);
         if (_sampleRatio is { } sampleRatio && sent.IsCall && IsSampled(sent.Trace, sampleRatio))

@@ -8,7 +8,7 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal static class DdlReader
 {
-    /// <summary>The effects that a definition passes on as they are. All others make it unknown.</summary>
+    /// <summary>The effects that a definition passes on unchanged. Any other effect becomes Unknown.</summary>
     private const StateEffects PropagatedEffects =
         StateEffects.NotResettable
         | StateEffects.NotRestorable
@@ -46,19 +46,19 @@ internal static class DdlReader
         analyzer.AddEffects(isCreate ? StateEffects.None : StateEffects.ReleasesState, null);
         analyzer.UseName(NameKey.SchemaChange);
         var kind = GetKind(lexer);
-        var outer = analyzer.DefinitionEffects;
+        var outerEffects = analyzer.DefinitionEffects;
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
         var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTemp);
-        var defined =
+        var definedEffects =
             analyzer.DefinitionEffects!.Value
             | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
-        (analyzer.DefinitionEffects, analyzer.IsInQuery) = (outer, false);
+        (analyzer.DefinitionEffects, analyzer.IsInQuery) = (outerEffects, false);
 
         // These count now, because CREATE TABLE AS runs its query.
-        const StateEffects immediate =
+        const StateEffects immediateEffects =
             StateEffects.Executes | StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList;
         analyzer.AddEffects(
-            (defined & immediate) | (isInTemp ? StateEffects.TempObjects : StateEffects.None),
+            (definedEffects & immediateEffects) | (isInTemp ? StateEffects.TempObjects : StateEffects.None),
             "creates an object"
         );
 
@@ -67,8 +67,11 @@ internal static class DdlReader
             analyzer.AddEffects(StateEffects.TempObjects, MayBeTemporaryReason, isIndirect: true);
 
         var tempEffect = isInTemp ? StateEffects.TempObjects : StateEffects.None;
-        var effects = defined & PropagatedEffects;
-        if ((defined & ~(StateEffects.ChangesScope | StateEffects.ReleasesState | immediate | tempEffect)) != 0)
+        var effects = definedEffects & PropagatedEffects;
+        if (
+            (definedEffects & ~(StateEffects.ChangesScope | StateEffects.ReleasesState | immediateEffects | tempEffect))
+            != 0
+        )
             effects |= StateEffects.Unknown;
 
         analyzer.HasDefinedEffects |= (effects & StateEffects.Unknown) != 0;

@@ -55,7 +55,7 @@ internal readonly ref struct DynamicSqlTemplate
     }
 
     /// <summary>
-    /// The text has all optional parts, and they must not hide anything: no part may be the LOCAL of a SET, begin a
+    /// Checks that leaving out optional parts cannot change the analysis: no part may be the LOCAL of a SET, begin a
     /// comment, turn a name into a call, or change where a word or a string ends.
     /// </summary>
     private bool AreBoundariesSafe()
@@ -136,13 +136,13 @@ internal readonly ref struct DynamicSqlTemplate
 
     private bool ReadTerm(scoped ref SqlLexer lexer, int depth)
     {
-        var before = _sql.Count;
+        var startLength = _sql.Count;
         var isKnown = ReadOperand(ref lexer, depth);
         while (lexer.Skip(':') && lexer.Skip(':'))
         {
             if (lexer.Is("regclass"u8) || lexer.Is("int"u8) || lexer.Is("integer"u8) || lexer.Is("bigint"u8))
             {
-                CollectionsMarshal.SetCount(_sql, before);
+                CollectionsMarshal.SetCount(_sql, startLength);
                 isKnown = TryAppend([NamePlaceholder]);
             }
             else if (!lexer.Is("text"u8) && !lexer.Is("varchar"u8))
@@ -220,19 +220,19 @@ internal readonly ref struct DynamicSqlTemplate
     private bool ExpandFormat(List<int> arguments, int depth)
     {
         // An optional part of the format would shift the arguments of the parts after it.
-        var (before, boundaryCount) = (_sql.Count, _optionalBoundaries.Count);
+        var (startLength, boundaryCount) = (_sql.Count, _optionalBoundaries.Count);
         if (!ReadWholeExpression(LexerAt(arguments[0]), depth) || _optionalBoundaries.Count > boundaryCount)
             return false;
 
-        ReadOnlySpan<byte> format = _sql[before..].ToArray();
-        CollectionsMarshal.SetCount(_sql, before);
-        for (var next = 1; format.IndexOf((byte)'%') is >= 0 and var at; format = format[1..])
+        ReadOnlySpan<byte> format = _sql[startLength..].ToArray();
+        CollectionsMarshal.SetCount(_sql, startLength);
+        for (var nextArgument = 1; format.IndexOf((byte)'%') is >= 0 and var at; format = format[1..])
         {
             TryAppend(format[..at]);
             format = format[(at + 1)..];
             if (Utf8Parser.TryParse(format, out ushort position, out var digits) && format[digits..] is [(byte)'$', ..])
             {
-                next = position;
+                nextArgument = position;
                 format = format[(digits + 1)..];
             }
 
@@ -241,31 +241,31 @@ internal readonly ref struct DynamicSqlTemplate
                 [(byte)'%', ..] => TryAppend("%"u8),
                 [(byte)'I', ..] => TryAppend([NamePlaceholder]),
                 [(byte)'L', ..] => TryAppend(ValuePlaceholder),
-                [(byte)'s', ..] => next > 0
-                    && next < arguments.Count
-                    && ReadWholeExpression(LexerAt(arguments[next]), depth),
+                [(byte)'s', ..] => nextArgument > 0
+                    && nextArgument < arguments.Count
+                    && ReadWholeExpression(LexerAt(arguments[nextArgument]), depth),
                 _ => false,
             };
             if (!isKnown)
                 return false;
 
-            next += format[0] == '%' ? 0 : 1;
+            nextArgument += format[0] == '%' ? 0 : 1;
         }
 
         return TryAppend(format);
     }
 
     /// <summary>
-    /// Adds all values of a variable. One that is appended to the variable follows the one before it. The others are
-    /// alternatives: whole statements if the variable begins one, and otherwise only names are understood.
+    /// Appends all values assigned to a variable. Self-concatenations extend the previous value. Other assignments are
+    /// alternatives, which are supported only as whole statements or as names.
     /// </summary>
     private bool ExpandVariable(string name, RoutineVariables.Variable variable, int depth, bool isFollowed)
     {
         if (variable.IsSafe || variable.HasUnknownValue || variable.Assignments.Count == 0)
             return variable.IsSafe && TryAppend([NamePlaceholder]);
 
-        var before = _sql.Count;
-        var alternatives = 0;
+        var startLength = _sql.Count;
+        var alternativeCount = 0;
         foreach (var start in variable.Assignments)
         {
             var lexer = LexerAt(start);
@@ -275,7 +275,7 @@ internal readonly ref struct DynamicSqlTemplate
                 lexer = lookahead;
                 _optionalBoundaries.Add(_sql.Count);
             }
-            else if (alternatives++ > 0)
+            else if (alternativeCount++ > 0)
             {
                 _alternativeBoundaries.Add(_sql.Count);
                 TryAppend(";"u8);
@@ -285,12 +285,12 @@ internal readonly ref struct DynamicSqlTemplate
                 return false;
         }
 
-        if (alternatives <= 1)
+        if (alternativeCount <= 1)
             return true;
 
-        if (_sql[before..].TrueForAll(letter => SqlLexer.IsWordPart(letter) || letter is (byte)'.' or (byte)';'))
+        if (_sql[startLength..].TrueForAll(letter => SqlLexer.IsWordPart(letter) || letter is (byte)'.' or (byte)';'))
         {
-            CollectionsMarshal.SetCount(_sql, before);
+            CollectionsMarshal.SetCount(_sql, startLength);
             return TryAppend([NamePlaceholder]);
         }
 
@@ -298,7 +298,7 @@ internal readonly ref struct DynamicSqlTemplate
         if (isFollowed)
             _optionalBoundaries.Add(_sql.Count);
 
-        return before == 0;
+        return startLength == 0;
     }
 
     private bool TryAppend(scoped ReadOnlySpan<byte> text)

@@ -7,7 +7,9 @@ internal static class HostDependentNames
 {
     internal const SqlTraits Traits = SqlTraits.RequiresPrimary | SqlTraits.HostDependent;
 
-    /// <summary>The beginnings of the names. A standby may already have a later last_value of a sequence.</summary>
+    /// <summary>
+    /// The prefixes of the names. last_value is included because a sequence may be ahead on a standby.
+    /// </summary>
     private static readonly byte[][] s_prefixes =
     [
         .. (

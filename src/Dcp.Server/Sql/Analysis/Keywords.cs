@@ -11,7 +11,7 @@ internal enum Keyword : byte
     /// <summary>A word of the grammar or a type, which may stand before a parenthesis without being a call.</summary>
     Other,
 
-    /// <summary>A word after which a name is no function's, such as WITH.</summary>
+    /// <summary>A word that is never followed by a function name, such as WITH.</summary>
     BeforeName,
 
     /// <summary>AS, after which even a keyword is a name.</summary>
@@ -39,7 +39,7 @@ internal enum Keyword : byte
 internal static class Keywords
 {
     /// <summary>Keywords that need quotes to be a name.</summary>
-    private const string Reserved =
+    private const string ReservedKeywords =
         "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both "
         + "case cast char character check coalesce collate collation column concurrently constraint create cross "
         + "current_catalog current_date current_role current_schema current_time current_timestamp current_user dec "
@@ -59,12 +59,14 @@ internal static class Keywords
         + "json_table json_value merge_action system_user";
 
     /// <summary>Other words that stand before parentheses, in SQL and PL/pgSQL.</summary>
-    private const string Others =
+    private const string OtherKeywords =
         "by conflict cube explain filter first include key materialized next operator ordinality over partition "
         + "range repeatable rollup rows second set sets stdin stdout varying zone columns passing escape program "
         + "if elsif elseif while perform return query assert vacuum reindex cluster recursive";
 
-    private static readonly FrozenSet<string> s_reserved = Reserved.Split(' ').ToFrozenSet(StringComparer.Ordinal);
+    private static readonly FrozenSet<string> s_reserved = ReservedKeywords
+        .Split(' ')
+        .ToFrozenSet(StringComparer.Ordinal);
     private static readonly FrozenSet<string> s_reservedInNewerVersions = ReservedInNewerVersions
         .Split(' ')
         .ToFrozenSet(StringComparer.Ordinal);
@@ -88,7 +90,7 @@ internal static class Keywords
     private static FrozenDictionary<ulong, Keyword> Build()
     {
         Dictionary<ulong, Keyword> all = [];
-        Add($"{Reserved} {ReservedInNewerVersions} {Others}", Keyword.Other);
+        Add($"{ReservedKeywords} {ReservedInNewerVersions} {OtherKeywords}", Keyword.Other);
         Add("copy table with recursive ordinality", Keyword.BeforeName);
         Add("as", Keyword.As);
         Add("select", Keyword.Select);

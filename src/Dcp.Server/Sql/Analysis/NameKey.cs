@@ -15,7 +15,8 @@ internal enum NameUse : byte
 
 /// <summary>
 /// A name and its use as one number. Case and schema do not count, and a name ends at its first letter that is not
-/// ASCII, so the key is the same in every encoding. Names with the same key share their effects, which only adds doubt.
+/// ASCII, so the key is the same in every encoding. Names with the same key share their effects, which only makes the
+/// analysis more cautious.
 /// </summary>
 internal static class NameKey
 {

@@ -41,7 +41,7 @@ internal struct NameReader
     private bool _isTemporary;
 
     /// <summary>The statement has DISTINCT or OPERATOR, so a call may follow a closing parenthesis.</summary>
-    private bool _hasPrefix;
+    private bool _hasPrefixKeyword;
 
     private bool _isAfterDot;
     private bool _isAfterColon;
@@ -73,19 +73,24 @@ internal struct NameReader
 
         var key = NameKey.From(lexer.Token);
         var keyword = Keywords.Classify(key);
-        var next = lexer.NextByte;
-        if ((next == '(' && _previousKeyword != Keyword.Into) || lexer.IsDotCall)
+        var nextByte = lexer.NextByte;
+        if ((nextByte == '(' && _previousKeyword != Keyword.Into) || lexer.IsDotCall)
             VisitCall(lexer, key, keyword, ref analyzer);
 
         var isLabel = _previousKeyword is Keyword.As or Keyword.Into;
-        if (lexer.Kind == SqlTokenKind.QuotedWord || _isAfterDot || (next == '.' && keyword != Keyword.Into) || isLabel)
+        if (
+            lexer.Kind == SqlTokenKind.QuotedWord
+            || _isAfterDot
+            || (nextByte == '.' && keyword != Keyword.Into)
+            || isLabel
+        )
             keyword = Keyword.None;
 
         if (keyword != Keyword.None && !VisitKeyword(lexer, keyword, ref analyzer))
             return false;
 
         VisitTable(lexer, key, ref analyzer);
-        if (next != '.')
+        if (nextByte != '.')
             (_previousKeyword, _isTemporary) = (keyword, false);
 
         _isAfterDot = false;
@@ -111,7 +116,7 @@ internal struct NameReader
         _depth += lexer.NestingDelta;
 
         // A type follows two colons, and an alias follows a closing parenthesis.
-        var isBeforeName = lexer.IsSymbol(':') ? _isAfterColon : lexer.IsSymbol(')') && !_hasPrefix;
+        var isBeforeName = lexer.IsSymbol(':') ? _isAfterColon : lexer.IsSymbol(')') && !_hasPrefixKeyword;
         _previousKeyword = isBeforeName ? Keyword.BeforeName : Keyword.None;
         _isAfterColon = lexer.IsSymbol(':') && lexer.Remaining is [(byte)':', ..];
         _isTemporary = false;
@@ -123,7 +128,7 @@ internal struct NameReader
         switch (keyword)
         {
             case Keyword.Prefix:
-                _hasPrefix = true;
+                _hasPrefixKeyword = true;
                 break;
             case Keyword.Select when _depth <= 0 && (_context & NameContext.Writes) == 0:
                 _context |= NameContext.Select;
@@ -169,7 +174,8 @@ internal struct NameReader
             analyzer.Traits |= effect.Traits;
         }
 
-        // Elsewhere a name is a table's, a type's or a column's. A temporary function was read when it was made.
+        // In the excluded contexts, the name is a table, type or column. A temporary function was analyzed at its
+        // creation.
         var mayBeUnknownFunction =
             keyword == Keyword.None
             && _previousKeyword is not (Keyword.BeforeName or Keyword.As)

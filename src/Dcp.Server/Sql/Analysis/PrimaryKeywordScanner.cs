@@ -14,22 +14,26 @@ internal static class PrimaryKeywordScanner
 {
     private const byte CaseBit = 0x20;
 
-    /// <summary>The number of bytes after the first one that a mark needs.</summary>
+    /// <summary>The number of bytes after a candidate's first that are compared.</summary>
     private const int Lookahead = 2;
 
     /// <summary>The text may contain such a word, if only in a string or a comment.</summary>
     internal static bool MayContain(ReadOnlySpan<byte> sql)
     {
-        var last = sql.Length - Vector128<byte>.Count - Lookahead;
-        if (last < 0)
+        var lastVectorStart = sql.Length - Vector128<byte>.Count - Lookahead;
+        if (lastVectorStart < 0)
             return MayContainScalar(sql);
-        for (var next = 0; next < last + Vector128<byte>.Count; next += Vector128<byte>.Count)
+        for (var next = 0; next < lastVectorStart + Vector128<byte>.Count; next += Vector128<byte>.Count)
         {
             // The last vector may overlap the one before.
-            var start = Math.Min(next, last);
-            for (var found = FindCandidates(ref MemoryMarshal.GetReference(sql), start); found != 0; found &= found - 1)
+            var start = Math.Min(next, lastVectorStart);
+            for (
+                var candidateBits = FindCandidates(ref MemoryMarshal.GetReference(sql), start);
+                candidateBits != 0;
+                candidateBits &= candidateBits - 1
+            )
             {
-                if (IsKeywordAt(sql, start + BitOperations.TrailingZeroCount(found)))
+                if (IsKeywordAt(sql, start + BitOperations.TrailingZeroCount(candidateBits)))
                     return true;
             }
         }

@@ -146,34 +146,34 @@ internal static class QuickScan
     }
 
     /// <summary>The parenthesis after this text follows no name, or one that is known to do nothing of note.</summary>
-    private static bool IsHarmlessCall(ReadOnlySpan<byte> before, SchemaEffects schema)
+    private static bool IsHarmlessCall(ReadOnlySpan<byte> precedingText, SchemaEffects schema)
     {
-        var end = before.Length;
-        while (end > 0 && before[end - 1] <= ' ')
+        var end = precedingText.Length;
+        while (end > 0 && precedingText[end - 1] <= ' ')
         {
             // The line may end with a comment, and the name stand before that.
-            if (before[--end] is (byte)'\n' or (byte)'\r' && LastLine(before[..end]).IndexOf("--"u8) >= 0)
+            if (precedingText[--end] is (byte)'\n' or (byte)'\r' && LastLine(precedingText[..end]).IndexOf("--"u8) >= 0)
                 return false;
         }
 
         var start = end;
-        while (start > 0 && SqlLexer.IsWordPart(before[start - 1]))
+        while (start > 0 && SqlLexer.IsWordPart(precedingText[start - 1]))
             start--;
 
         if (start == end)
-            return end == 0 || before[end - 1] is not ((byte)'"' or (byte)'/');
+            return end == 0 || precedingText[end - 1] is not ((byte)'"' or (byte)'/');
 
-        return ReferenceEquals(schema.Find(NameKey.From(before[start..end])), NameEffect.None)
-            && !before[start..end].Contains((byte)'$');
+        return ReferenceEquals(schema.Find(NameKey.From(precedingText[start..end])), NameEffect.None)
+            && !precedingText[start..end].Contains((byte)'$');
     }
 
     private static ReadOnlySpan<byte> LastLine(ReadOnlySpan<byte> text) =>
         text[(text.LastIndexOfAny((byte)'\n', (byte)'\r') + 1)..];
 
-    /// <summary>The dot after this mark may follow a value, and is not within a number, a name or a path.</summary>
-    private static bool FollowsValue(ReadOnlySpan<byte> sql, int mark)
+    /// <summary>The dot after this hint may follow a value, and is not within a number, a name or a path.</summary>
+    private static bool FollowsValue(ReadOnlySpan<byte> sql, int hintIndex)
     {
-        var dot = sql[mark + 1] == '.' ? mark + 1 : mark + 2;
+        var dot = sql[hintIndex + 1] == '.' ? hintIndex + 1 : hintIndex + 2;
         return sql[dot - 1] switch
         {
             (byte)'/' => sql[..dot].EndsWith("*/"u8),

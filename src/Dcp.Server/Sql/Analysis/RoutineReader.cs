@@ -1,8 +1,8 @@
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// Reads PL/pgSQL: finds where its statements begin, and passes each on as SQL. Conditions and exceptions are not
-/// followed, so everything in a routine may run.
+/// Reads PL/pgSQL: finds where its statements begin, and passes each on as SQL. Control flow is not analyzed, so
+/// everything in a routine may run.
 /// </summary>
 internal static class RoutineReader
 {
@@ -42,21 +42,23 @@ internal static class RoutineReader
         while (true)
         {
             // A label, or an option for the compiler.
-            var tokens =
+            var tokensToSkip =
                 lexer.IsSymbol('<') ? 5
                 : lexer.IsSymbol('#') ? 3
                 : lexer.Kind == SqlTokenKind.Semicolon || IsBlockKeyword(lexer) ? 1
                 : 0;
-            if (tokens == 0)
+            if (tokensToSkip == 0)
                 return lexer.Kind != SqlTokenKind.End;
 
             isInDeclare = lexer.Is("declare"u8) || (isInDeclare && !lexer.Is("begin"u8));
-            while (tokens-- > 0)
+            while (tokensToSkip-- > 0)
                 lexer.Read();
         }
     }
 
-    /// <summary>Tells whether a statement has a head, after which others follow before its semicolon.</summary>
+    /// <summary>
+    /// Returns the context of a statement, which shows whether it is a condition or loop that contains others.
+    /// </summary>
     internal static NameContext GetContext(scoped in SqlLexer lexer) =>
         StatementReader.GetLowerWord(lexer, stackalloc char[8]) switch
         {

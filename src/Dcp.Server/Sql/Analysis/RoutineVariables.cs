@@ -11,12 +11,12 @@ internal sealed record RoutineArguments(string[] Names, string[] SafeNames)
 /// <summary>The variables of a routine in PL/pgSQL, as far as they can become part of dynamic SQL.</summary>
 internal sealed class RoutineVariables
 {
-    private readonly Dictionary<string, Variable> _all = [];
+    private readonly Dictionary<string, Variable> _byName = [];
 
     /// <summary>The bytes that all templates of the routine may still read, since each may read any variable.</summary>
     internal long RemainingBytes { get; set; }
 
-    internal Variable? this[string name] => _all.GetValueOrDefault(name);
+    internal Variable? this[string name] => _byName.GetValueOrDefault(name);
 
     internal static RoutineVariables Collect(ReadOnlySpan<byte> body, RoutineArguments arguments, LexerRules rules)
     {
@@ -46,10 +46,10 @@ internal sealed class RoutineVariables
     private Variable Declare(string name, bool isSafe)
     {
         // An inner block may use the name again. Then either may be meant.
-        if (_all.TryGetValue(name, out var existing))
+        if (_byName.TryGetValue(name, out var existing))
             existing.IsSafe &= isSafe;
 
-        return existing ?? (_all[name] = new Variable { IsSafe = isSafe });
+        return existing ?? (_byName[name] = new Variable { IsSafe = isSafe });
     }
 
     private void ReadDeclaration(SqlLexer lexer)

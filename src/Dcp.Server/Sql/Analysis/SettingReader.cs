@@ -8,8 +8,8 @@ internal static class SettingReader
     /// <summary>PostgreSQL cuts a longer name, also one that is a value.</summary>
     internal const int MaxNameLength = 63;
 
-    private static readonly ulong s_setConfig = NameKey.From("set_config");
-    private static readonly ulong s_unlockAll = NameKey.From("pg_advisory_unlock_all");
+    private static readonly ulong s_setConfigKey = NameKey.From("set_config");
+    private static readonly ulong s_unlockAllKey = NameKey.From("pg_advisory_unlock_all");
 
     /// <summary>Reads a statement that begins with SET, RESET or CockroachDB's USE.</summary>
     internal static void Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
@@ -68,7 +68,7 @@ internal static class SettingReader
                 !lookahead.Skip('(')
                 || !lookahead.Skip(')')
                 || !lookahead.IsStatementEnd
-                || analyzer.IsRedefined(s_unlockAll)
+                || analyzer.IsRedefined(s_unlockAllKey)
             )
                 return false;
 
@@ -95,7 +95,7 @@ internal static class SettingReader
                 lookahead.Read();
         } while (lookahead.IsSymbol(','));
 
-        if (!lookahead.IsStatementEnd || analyzer.IsRedefined(s_setConfig))
+        if (!lookahead.IsStatementEnd || analyzer.IsRedefined(s_setConfigKey))
             return false;
 
         foreach (var step in steps)
@@ -113,12 +113,13 @@ internal static class SettingReader
         if (!lexer.Read() || !lexer.IsSymbol('('))
             return;
 
-        var value = lexer;
+        var valueLexer = lexer;
         var step = ReadArguments(ref lexer, analyzer);
 
-        // NULL resets the setting. Only a list shows whether that has happened, unless it lacks the setting.
-        ReadArgument(ref value, analyzer);
-        var isReset = value.IsFollowedBy("null"u8);
+        // NULL resets the setting. Only listing all settings shows whether that has happened, except for unlisted
+        // settings.
+        ReadArgument(ref valueLexer, analyzer);
+        var isReset = valueLexer.IsFollowedBy("null"u8);
         analyzer.AddSettingStep(step with { Kind = isReset ? StepKind.Reset : StepKind.Set, IsUncertain = true });
         if (
             isReset
@@ -129,7 +130,7 @@ internal static class SettingReader
             analyzer.AddEffects(StateEffects.AnySetting, $"resets {name}");
     }
 
-    /// <summary>The reader is on this function of PostgreSQL. It ends on the opening parenthesis.</summary>
+    /// <summary>Moves to the opening parenthesis, if the lexer is on a call of this built-in function.</summary>
     private static bool TrySkipToArguments(ref SqlLexer lexer, ReadOnlySpan<byte> name)
     {
         var lookahead = lexer;
@@ -206,7 +207,7 @@ internal static class SettingReader
         return lexer.Is("true"u8) || lexer.Is("false"u8) || IsInteger(lexer) ? new StepArgument(lexer.Name) : null;
     }
 
-    /// <summary>A number that PostgreSQL writes as it is written here.</summary>
+    /// <summary>The token is an integer without leading zeros, so PostgreSQL prints it unchanged.</summary>
     private static bool IsInteger(scoped in SqlLexer lexer) =>
         lexer.Kind == SqlTokenKind.Number
         && lexer.Token is [(byte)'0'] or [not (byte)'0', ..]

@@ -34,12 +34,12 @@ internal struct SqlAnalyzer
     /// <summary>A bit for each of the first parameters that the Parse declares with a type other than text.</summary>
     private ulong _nonTextParameters;
 
-    /// <summary>The same for those that are boolean.</summary>
+    /// <summary>A bit for each of the first parameters that is declared boolean.</summary>
     private ulong _booleanParameters;
 
     private List<SessionStep>? _steps;
     private List<StatementReference>? _references;
-    private List<SchemaChange>? _changes;
+    private List<SchemaChange>? _schemaChanges;
     private List<ulong>? _unknownCalls;
     private string[]? _settings;
 
@@ -73,7 +73,9 @@ internal struct SqlAnalyzer
     /// <summary>The context of a name matters, because the text may go to a standby.</summary>
     internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
 
-    /// <summary>Lasts, if the database has one of the known functions whose effect ends with the connection.</summary>
+    /// <summary>
+    /// NotResettable, if the database has one of the known functions whose effect ends with the connection.
+    /// </summary>
     internal readonly StateEffects PermanentEffects =>
         _schema is { } schema
         && BuiltIns.PermanentFunctions.Any(function => schema.Defines(NameKey.From(function.Name)))
@@ -145,14 +147,14 @@ internal struct SqlAnalyzer
     }
 
     /// <summary>Counts one of the text's own statements.</summary>
-    /// <param name="kind">Its traits if it is the only one.</param>
-    internal void CountStatement(SqlTraits kind)
+    /// <param name="traits">Its traits if it is the only one.</param>
+    internal void CountStatement(SqlTraits traits)
     {
         if (Depth > 0)
             return;
 
         _statementCount++;
-        _statementTraits = kind;
+        _statementTraits = traits;
     }
 
     /// <summary>Records effects of the current statement.</summary>
@@ -166,7 +168,7 @@ internal struct SqlAnalyzer
         else
             _effects |= effects;
 
-        // The most expensive reason is the one to tell.
+        // The reason with the most expensive effect is the one reported.
         var isUnknown = (effects & StateEffects.Unknown) != 0;
         if (
             reason is not null
@@ -198,7 +200,7 @@ internal struct SqlAnalyzer
     /// <summary>
     /// Records the call of a function. One that the database did not have may be new, and do anything.
     /// </summary>
-    internal void UseFunction(ulong key, scoped in SqlLexer name)
+    internal void UseFunction(ulong key, scoped in SqlLexer lexer)
     {
         var isDeclared = DefinitionEffects is not null && !IsInQuery;
         if (_usedNames is not null || isDeclared || _schema!.Find(key) is not null || _schema.IsKnownNonFunction(key))
@@ -209,7 +211,7 @@ internal struct SqlAnalyzer
 
         AddEffects(
             StateEffects.Unknown,
-            _isReasonForUnknown ? null : $"calls {name.Name}, which dcp has not analyzed yet",
+            _isReasonForUnknown ? null : $"calls {lexer.Name}, which dcp has not analyzed yet",
             true
         );
         Traits |= SqlTraits.RequiresPrimary | SqlTraits.UsesSequence;
@@ -283,12 +285,12 @@ internal struct SqlAnalyzer
     /// <summary>
     /// Records the name of a prepared statement. If it occurs more than once, the first mention counts.
     /// </summary>
-    internal void AddStatementReference(scoped in SqlLexer name, bool isPrepare)
+    internal void AddStatementReference(scoped in SqlLexer lexer, bool isPrepare)
     {
-        if (Depth > 0 || !name.IsName)
+        if (Depth > 0 || !lexer.IsName)
             return;
 
-        var bytes = Encoding.UTF8.GetBytes(name.Name);
+        var bytes = Encoding.UTF8.GetBytes(lexer.Name);
         if (
             (_references ??= []).Count < MaxItems
             && !_references.Exists(other => other.Name.AsSpan().SequenceEqual(bytes))
@@ -299,7 +301,7 @@ internal struct SqlAnalyzer
     internal void AddSchemaChange(SchemaChange change)
     {
         Traits |= SqlTraits.ChangesSchema;
-        (_changes ??= []).Add(change);
+        (_schemaChanges ??= []).Add(change);
     }
 
     /// <summary>A string that begins with RESET may be run by code that cannot be read.</summary>
@@ -349,7 +351,13 @@ internal struct SqlAnalyzer
         )
             traits |= SqlTraits.LocallyAnswerable;
 
-        if (_steps is null && _references is null && _changes is null && _reason is null && DeallocatedName is null)
+        if (
+            _steps is null
+            && _references is null
+            && _schemaChanges is null
+            && _reason is null
+            && DeallocatedName is null
+        )
             return new SqlAnalysis(_effects, _indirectEffects, traits);
 
         SqlDetails details = new()
@@ -358,7 +366,7 @@ internal struct SqlAnalyzer
             Settings = _settings ?? [],
             StatementReferences = _references?.ToArray() ?? [],
             DeallocatedName = _statementCount == 1 ? DeallocatedName : null,
-            SchemaChanges = _changes?.ToArray() ?? [],
+            SchemaChanges = _schemaChanges?.ToArray() ?? [],
             UnknownCalls = _unknownCalls?.ToArray() ?? [],
             MayReset = _mayReset,
             StateCause = _reason is null ? null : new StateCause(StoredFingerprint.FromSql(sql), _reason),
@@ -376,16 +384,16 @@ internal struct SqlAnalyzer
     /// <param name="rest">The zero after a text, and in a Parse the types of its parameters.</param>
     private void ReadParameterTypes(ReadOnlySpan<byte> rest)
     {
-        const int boolean = 16,
-            text = 25,
-            unknown = 705,
-            varchar = 1043;
+        const int booleanOid = 16,
+            textOid = 25,
+            unknownOid = 705,
+            varcharOid = 1043;
         var bit = 1UL;
         for (var at = 1 + sizeof(short); at + sizeof(int) <= rest.Length && bit != 0; at += sizeof(int), bit <<= 1)
         {
             var type = BinaryPrimitives.ReadInt32BigEndian(rest[at..]);
-            _nonTextParameters |= type is 0 or text or unknown or varchar ? 0 : bit;
-            _booleanParameters |= type == boolean ? bit : 0;
+            _nonTextParameters |= type is 0 or textOid or unknownOid or varcharOid ? 0 : bit;
+            _booleanParameters |= type == booleanOid ? bit : 0;
         }
     }
 }

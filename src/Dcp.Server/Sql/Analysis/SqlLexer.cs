@@ -225,7 +225,7 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
 
     private bool SetToken(SqlTokenKind kind, int start, int end, int suffixLength = 0)
     {
-        // A call by a dot is a value itself.
+        // A call in dot notation is itself a value.
         var isValue = IsDotCall || Kind == SqlTokenKind.Parameter || IsSymbol(')') || IsSymbol(']');
         (IsDotCall, _followsValue) = (_followsValue && IsSymbol('.'), isValue);
         Kind = kind;
@@ -318,13 +318,13 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
         switch ((char)(_sql[start] | 0x20), (char)ByteAt(start + 1), (char)ByteAt(start + 2))
         {
             case ('e', '\'', _):
-                return ReadString(start + 1, escapes: true);
+                return ReadString(start + 1, hasEscapes: true);
             case ('n', '\'', _):
                 return ReadString(start + 1, (rules & LexerRules.BackslashEscapes) != 0, isReadable: false);
             case ('b' or 'x', '\'', _):
-                return ReadString(start + 1, escapes: false, isReadable: false);
+                return ReadString(start + 1, hasEscapes: false, isReadable: false);
             case ('u', '&', '\''):
-                return ReadString(start + 2, escapes: false, isReadable: false);
+                return ReadString(start + 2, hasEscapes: false, isReadable: false);
             case ('u', '&', '"'):
                 return ReadQuotedWord(start + 2, SqlTokenKind.EscapedWord);
             default:
@@ -332,10 +332,10 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
         }
     }
 
-    private bool ReadString(int quote, bool escapes, bool isReadable = true)
+    private bool ReadString(int quoteIndex, bool hasEscapes, bool isReadable = true)
     {
         var isPlain = true;
-        for (var position = quote + 1; (position = FindQuoteOrEscape(position, escapes)) >= 0; )
+        for (var position = quoteIndex + 1; (position = FindQuoteOrEscape(position, hasEscapes)) >= 0; )
         {
             if (_sql[position] == '\\' || ByteAt(position + 1) == '\'')
             {
@@ -355,23 +355,23 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
 
             _escaping =
                 !isReadable ? StringEscaping.Unreadable
-                : escapes ? StringEscaping.Escaped
+                : hasEscapes ? StringEscaping.Escaped
                 : StringEscaping.Doubled;
             return SetToken(
                 isPlain && isReadable ? SqlTokenKind.PlainString : SqlTokenKind.EncodedString,
-                quote + 1,
+                quoteIndex + 1,
                 position,
                 suffixLength: 1
             );
         }
 
-        return SetUnterminatedToken(SqlTokenKind.EncodedString, quote);
+        return SetUnterminatedToken(SqlTokenKind.EncodedString, quoteIndex);
     }
 
     /// <summary>The next quote, or the next backslash that escapes; -1 if there is none.</summary>
-    private readonly int FindQuoteOrEscape(int position, bool escapes)
+    private readonly int FindQuoteOrEscape(int position, bool hasEscapes)
     {
-        if (escapes && (rules & LexerRules.AsciiUnsafe) != 0)
+        if (hasEscapes && (rules & LexerRules.AsciiUnsafe) != 0)
         {
             while (position < _sql.Length && _sql[position] is not ((byte)'\'' or (byte)'\\'))
                 position += GetCharLength(_sql[position]);
@@ -380,19 +380,23 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
         }
 
         var rest = _sql[Math.Min(position, _sql.Length)..];
-        var found = escapes ? rest.IndexOfAny((byte)'\'', (byte)'\\') : rest.IndexOf((byte)'\'');
+        var found = hasEscapes ? rest.IndexOfAny((byte)'\'', (byte)'\\') : rest.IndexOf((byte)'\'');
         return found < 0 ? -1 : position + found;
     }
 
-    private bool ReadQuotedWord(int quote, SqlTokenKind kind)
+    private bool ReadQuotedWord(int quoteIndex, SqlTokenKind kind)
     {
-        for (var position = quote + 1; _sql[position..].IndexOf((byte)'"') is >= 0 and var found; position += found + 2)
+        for (
+            var position = quoteIndex + 1;
+            _sql[position..].IndexOf((byte)'"') is >= 0 and var found;
+            position += found + 2
+        )
         {
             if (ByteAt(position + found + 1) != '"')
-                return SetToken(kind, quote + 1, position + found, suffixLength: 1);
+                return SetToken(kind, quoteIndex + 1, position + found, suffixLength: 1);
         }
 
-        return SetUnterminatedToken(SqlTokenKind.Symbol, quote);
+        return SetUnterminatedToken(SqlTokenKind.Symbol, quoteIndex);
     }
 
     /// <summary>Reads a parameter, a string in dollar quotes, or a lone dollar sign.</summary>

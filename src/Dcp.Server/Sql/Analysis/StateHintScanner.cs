@@ -15,37 +15,37 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
 {
     private const byte CaseBit = 0x20;
 
-    /// <summary>The number of bytes after the first one that the longest mark needs.</summary>
+    /// <summary>The number of bytes after the first one that the longest hint needs.</summary>
     private const int Lookahead = 2;
 
     private readonly ReadOnlySpan<byte> _sql = sql;
 
     /// <summary>
-    /// Marks that were found but not returned yet: one bit for each byte, beginning at <see cref="_start"/>.
+    /// Hints that were found but not returned yet: one bit for each byte, beginning at <see cref="_start"/>.
     /// </summary>
-    private uint _found;
+    private uint _pendingHintBits;
     private int _start;
 
     /// <summary>The first byte that was not searched yet.</summary>
     private int _next;
 
-    /// <summary>The next mark, in order. False if there is none.</summary>
+    /// <summary>Finds the next hint, in order. False if there is none.</summary>
     internal bool TryNext(out int at)
     {
-        var last = _sql.Length - Vector128<byte>.Count - Lookahead;
-        while (_found == 0)
+        var lastVectorStart = _sql.Length - Vector128<byte>.Count - Lookahead;
+        while (_pendingHintBits == 0)
         {
-            if (last < 0 || _next >= last + Vector128<byte>.Count)
+            if (lastVectorStart < 0 || _next >= lastVectorStart + Vector128<byte>.Count)
                 return TryNextScalar(out at);
-            // The last vector may overlap the one before, whose marks were already returned.
-            var start = Math.Min(_next, last);
-            _found = FindHints(ref MemoryMarshal.GetReference(_sql), start) >> (_next - start);
+            // The last vector may overlap the one before, whose hints were already returned.
+            var start = Math.Min(_next, lastVectorStart);
+            _pendingHintBits = FindHints(ref MemoryMarshal.GetReference(_sql), start) >> (_next - start);
             _start = _next;
             _next = start + Vector128<byte>.Count;
         }
 
-        at = _start + BitOperations.TrailingZeroCount(_found);
-        _found &= _found - 1;
+        at = _start + BitOperations.TrailingZeroCount(_pendingHintBits);
+        _pendingHintBits &= _pendingHintBits - 1;
         return true;
     }
 
@@ -84,8 +84,8 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
         var third = three | Vector128.Create(CaseBit);
         var into = Is(letter, 'n') & Is(third, 'o');
         var pgPrefix = Is(letter, 'p') & Is(third, (char)('_' | CaseBit));
-        var request = Vector128.AndNot(Is(two, '('), Is(one, ','));
-        var hints = Is(one, ';') | Is(one, '&') | into | pgPrefix | request;
+        var beforeParenthesis = Vector128.AndNot(Is(two, '('), Is(one, ','));
+        var hints = Is(one, ';') | Is(one, '&') | into | pgPrefix | beforeParenthesis;
         if ((Is(two, '.') | Is(three, '.')) != Vector128<byte>.Zero)
         {
             hints |= Is(two, '.') & (Is(one, ')') | Is(one, ']') | Is(one, '/') | IsBetween(one, '\0', ' '));

@@ -35,7 +35,7 @@ internal static class StatementReader
     }
 
     /// <summary>Reads one statement, at most up to its end. Returns its kind.</summary>
-    /// <param name="context">The context of the statement if it is not SQL by itself.</param>
+    /// <param name="context">The context, if the statement is part of a PL/pgSQL routine.</param>
     internal static SqlTraits Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer, NameContext context = default)
     {
         while (lexer.Skip('(')) { }
@@ -82,14 +82,14 @@ internal static class StatementReader
                 SettingReader.Read(ref lexer, ref analyzer);
                 break;
             default:
-                ReadRare(word, ref lexer, ref analyzer, context);
+                ReadOtherStatement(word, ref lexer, ref analyzer, context);
                 break;
         }
 
         return SqlTraits.None;
     }
 
-    private static void ReadRare(
+    private static void ReadOtherStatement(
         scoped ReadOnlySpan<char> word,
         ref SqlLexer lexer,
         ref SqlAnalyzer analyzer,
@@ -174,15 +174,15 @@ internal static class StatementReader
     private static void ReadTransaction(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
         var kind = lexer.Is("begin"u8) || lexer.Is("start"u8) ? StepKind.Begin : StepKind.End;
-        var chains = false;
+        var hasAndChain = false;
         for (; !lexer.IsStatementEnd; lexer.Read())
         {
             kind = lexer.Is("to"u8) ? StepKind.RollbackToSavepoint : kind;
-            chains |= lexer.Is("and"u8) && lexer.IsFollowedBy("chain"u8);
+            hasAndChain |= lexer.Is("and"u8) && lexer.IsFollowedBy("chain"u8);
         }
 
         analyzer.AddStep(new(kind));
-        if (chains)
+        if (hasAndChain)
             analyzer.AddStep(new(StepKind.Begin));
     }
 

@@ -7,16 +7,16 @@ internal sealed class StateProbeResult
 {
     internal StateProbeResult(IEnumerable<string?[]> rows)
     {
-        List<string>? unset = null;
+        List<string>? unsetNames = null;
         foreach (var row in rows)
         {
             if (row is [{ Length: 1 } kind, { } name, { } value])
                 Add(kind[0], name, value);
             else if (row is ["s" or "d", { } unsetName, null])
-                (unset ??= []).Add(unsetName);
+                (unsetNames ??= []).Add(unsetName);
         }
 
-        foreach (var name in unset ?? [])
+        foreach (var name in unsetNames ?? [])
             Settings.Remove(name);
     }
 
@@ -29,7 +29,7 @@ internal sealed class StateProbeResult
     /// <summary>The privileged settings among them that were set to their defaults.</summary>
     internal string[] PrivilegedAtDefault { get; private set; } = [];
 
-    internal List<KeyValuePair<string, string>> Prepared { get; } = [];
+    internal List<KeyValuePair<string, string>> PreparedStatements { get; } = [];
 
     internal List<string> Channels { get; } = [];
 
@@ -60,7 +60,7 @@ internal sealed class StateProbeResult
                 SettingsHash = value;
                 break;
             case 'p':
-                Prepared.Add(new(name, value));
+                PreparedStatements.Add(new(name, value));
                 break;
             case 'l':
                 Channels.Add(name);

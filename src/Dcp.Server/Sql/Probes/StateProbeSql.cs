@@ -8,7 +8,7 @@ namespace Dcp.Server.Sql;
 /// The query for a server's session state: rows of kind, name and value. It runs outside a transaction, so changes that
 /// were rolled back or only held for a transaction are not included. On PostgreSQL every name in it has its schema,
 /// even operators, because it runs with the client's search_path, and the client may have operators of its own.
-/// CockroachDB has none of these, and does not know all of the names.
+/// CockroachDB has no user-defined operators, and lacks some of the qualified names.
 /// </summary>
 internal static class StateProbeSql
 {
@@ -35,8 +35,8 @@ internal static class StateProbeSql
         + "'{transaction_deferrable,transaction_isolation,transaction_read_only}'::pg_catalog.text[])";
 
     /// <summary>
-    /// A module's setting has a name like a custom one, and a value even if the session has not set it. Its row without
-    /// a value says so.
+    /// A module's setting has a name like a custom one, and a value even if the session has not set it. A row with a
+    /// NULL value marks it as not set.
     /// </summary>
     private const string ModuleSettingsFilter = " OR name OPERATOR(pg_catalog.~~) '%.%'::pg_catalog.text",
         ValueIfSet =
@@ -49,8 +49,8 @@ internal static class StateProbeSql
 
     private const string StatementTimeout = "statement_timeout";
 
-    /// <param name="effects">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, Temporary,
-    /// Locks, Cursors.</param>
+    /// <param name="effects">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, TempObjects,
+    /// AdvisoryLocks, HeldCursors.</param>
     /// <param name="customSettings">The settings to ask for by name. The database does not list custom ones.</param>
     /// <param name="hashedSettings">If not null, only a hash of these and the custom settings is asked for.</param>
     internal static string Build(
@@ -158,8 +158,8 @@ internal static class StateProbeSql
 
     private static string SelectRow(char kind, string name, string value, Dialect dialect)
     {
-        var text = dialect.TextType;
-        return $"SELECT '{kind}'::{text},{name}::{text},{value}::{text}";
+        var textType = dialect.TextType;
+        return $"SELECT '{kind}'::{textType},{name}::{textType},{value}::{textType}";
     }
 
     private static string SelectExists(char kind, string from) =>

@@ -21,7 +21,7 @@ internal sealed partial class BuiltIns
     private readonly Dictionary<uint, NameEffect> _byId = [];
 
     /// <summary>The settings that need no privilege and those of preloaded modules, with their contexts.</summary>
-    private readonly Dictionary<string, string> _contexts = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, string> _contextBySetting = new(StringComparer.OrdinalIgnoreCase);
 
     /// <param name="rows">Rows of <see cref="CatalogQueries.SelectBuiltIns"/>.</param>
     internal BuiltIns(IEnumerable<string?[]> rows)
@@ -29,12 +29,15 @@ internal sealed partial class BuiltIns
         foreach (var row in rows)
         {
             if (row is [_, { } view, { } settings])
-                (SettingsViewOid, Settings) = (uint.Parse(view, CultureInfo.InvariantCulture), settings.Split(' '));
+                (SettingsViewOid, ChangeableSettings) = (
+                    uint.Parse(view, CultureInfo.InvariantCulture),
+                    settings.Split(' ')
+                );
 
             foreach (var pair in row is [_, { } contexts] ? contexts.Split(' ') : [])
             {
                 if (pair.Split('=') is [var setting, var context])
-                    _contexts[setting] = context;
+                    _contextBySetting[setting] = context;
             }
 
             if (row is not [_, { } id, { } name, { } volatility, { } flags])
@@ -85,21 +88,21 @@ internal sealed partial class BuiltIns
     internal uint? SettingsViewOid { get; }
 
     /// <summary>The settings that a session can change; null if they are unknown.</summary>
-    internal string[]? Settings { get; }
+    internal string[]? ChangeableSettings { get; }
 
     /// <summary>Only the keywords and <see cref="ExactEffects"/>.</summary>
     internal static BuiltIns Minimal => field ??= new([]);
 
     /// <summary>Only a superuser or a grant allows SET and RESET of this setting. False if that is unknown.</summary>
     internal bool NeedsPrivilege(string name) =>
-        _contexts.TryGetValue(name, out var context)
+        _contextBySetting.TryGetValue(name, out var context)
             ? context != "user"
-            : _contexts.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.AreEqual(name, "seed");
+            : _contextBySetting.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.AreEqual(name, "seed");
 
     /// <summary>
     /// Every session accepts any value for this custom setting, until a library that defines it is loaded.
     /// </summary>
-    internal bool IsPlaceholder(string name) => SettingNames.IsCustom(name) && !_contexts.ContainsKey(name);
+    internal bool IsPlaceholder(string name) => SettingNames.IsCustom(name) && !_contextBySetting.ContainsKey(name);
 
     internal NameEffect? Find(ulong key) => _byName.GetValueOrDefault(key);
 
@@ -114,7 +117,7 @@ internal sealed partial class BuiltIns
             GetTraits(name, isVolatile)
             | (HostDependentNames.Contains(Encoding.UTF8.GetBytes(name)) ? HostDependentNames.Traits : 0);
 
-        // In C, what serves a row, a type or an index does nothing else, and no client calls it.
+        // A C support function for a trigger, type or index has no other effect, and no client calls it.
         if (
             flags.Contains('s')
             || !(SideEffectPattern().IsMatch(name) || (isVolatile && !HarmlessPattern().IsMatch(name)))

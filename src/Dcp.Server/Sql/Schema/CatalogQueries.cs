@@ -15,18 +15,20 @@ internal static class CatalogQueries
     /// Makes a query independent of the settings that the server's last client has left. Clients need the server, so
     /// it does not wait for a catalog table that VACUUM FULL or REINDEX has locked.
     /// </summary>
-    internal const string Begin =
+    internal const string SetupSql =
         "SET LOCAL statement_timeout=0;SET LOCAL lock_timeout=50;"
         + "SET LOCAL search_path=pg_catalog;SET LOCAL jit=off;"
         + "SET LOCAL max_parallel_workers_per_gather=0;";
 
     /// <summary>
     /// On a primary, the response changes whenever a transaction ends that has written. It needs no <see
-    /// cref="Begin"/>.
+    /// cref="SetupSql"/>.
     /// </summary>
     internal const string SelectSnapshot = "SELECT pg_catalog.txid_current_snapshot()";
 
-    /// <summary>The same as a column. Null on a standby, whose snapshots do not list running transactions.</summary>
+    /// <summary>
+    /// The transaction snapshot as a column. Null on a standby, whose snapshots do not list running transactions.
+    /// </summary>
     private const string SnapshotColumn =
         "CASE WHEN NOT pg_catalog.pg_is_in_recovery() THEN pg_catalog.txid_current_snapshot() END";
 
@@ -34,10 +36,10 @@ internal static class CatalogQueries
     private const string RowChecksum = "sum(hashtext(xmin::text))";
 
     /// <summary>
-    /// The custom settings that functions seem to change, for the time until a refresh tells exactly.
+    /// The custom settings that functions seem to change, used until a refresh gives the exact list.
     /// </summary>
     internal const string SelectCustomSettings =
-        Begin
+        SetupSql
         + "SELECT DISTINCT (regexp_matches(prosrc,'(?:set_config[[:space:]]*[(][[:space:]]*''+|[[:<:]]set[[:space:]]+"
         + "(?:session[[:space:]]+)?\"?)([a-z_][a-z0-9_]*[.][a-z0-9_.]*[a-z0-9_])','gi'))[1] "
         + $"FROM pg_proc WHERE oid>={FirstUserOid} AND prosrc ILIKE '%set%'";
@@ -131,13 +133,14 @@ internal static class CatalogQueries
     ];
 
     /// <summary>
-    /// PostgreSQL's own functions: id, name, volatility and marks. Then the id of pg_settings, and the settings that a
+    /// PostgreSQL's own functions: id, name, volatility and flags. Then the id of pg_settings, and the settings that a
     /// session can change.
     /// </summary>
     internal static string SelectBuiltIns { get; } =
-        $"{Begin}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {FunctionFlags} ELSE '' END "
+        $"{SetupSql}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {FunctionFlags} ELSE '' END "
         + $"FROM pg_proc WHERE oid<{FirstUserOid};SELECT 'b','pg_settings'::regclass::oid,string_agg(name,' ') "
-        // A superuser's texts are paths and libraries, which others may not even read. Distributions add their own.
+        // Superuser string settings are paths and libraries, which others may not even read. Distributions add their
+        // own.
         + "FROM pg_settings WHERE name !~ '[.]|^transaction_[dir]' "
         + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))"
         // The settings that need no privilege, and those of preloaded modules.
@@ -145,7 +148,7 @@ internal static class CatalogQueries
 
     /// <summary>
     /// Asks for the <see cref="SelectSnapshot"/>, and for the sum of the checksums that <see
-    /// cref="SelectChangeSummary"/> has for each part. It has to follow <see cref="Begin"/>.
+    /// cref="SelectChangeSummary"/> has for each part. It has to follow <see cref="SetupSql"/>.
     /// </summary>
     internal static string SelectChecksum { get; } =
         $"SELECT {SnapshotColumn},{RowChecksum} FROM ("
@@ -153,13 +156,13 @@ internal static class CatalogQueries
         + ") x";
 
     /// <summary>
-    /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, the number of
-    /// PostgreSQL's own functions, and the <see cref="SelectSnapshot"/>. Each part has a row with the numbers of all
-    /// its rows and of the changed ones, and with their checksum.
+    /// Builds the query that summarizes catalog changes. The first row has the oldest running transaction, the identity
+    /// of a primary, the number of PostgreSQL's own functions, and the <see cref="SelectSnapshot"/>. Each part has a
+    /// row with the numbers of all its rows and of the changed ones, and with their checksum.
     /// </summary>
     /// <param name="sinceXid">The oldest transaction whose changes may be unknown; null if all are.</param>
     internal static string SelectChangeSummary(long? sinceXid) =>
-        $"{Begin}SELECT 'n',txid_snapshot_xmin(txid_current_snapshot()),CASE WHEN NOT pg_is_in_recovery() "
+        $"{SetupSql}SELECT 'n',txid_snapshot_xmin(txid_current_snapshot()),CASE WHEN NOT pg_is_in_recovery() "
         + "THEN concat(extract(epoch FROM pg_postmaster_start_time()),' ',"
         + "(SELECT oid FROM pg_database WHERE datname=current_database())) END,"
         + $"(SELECT count(*) FROM pg_proc WHERE oid<{FirstUserOid}),{SnapshotColumn};"
@@ -177,7 +180,7 @@ internal static class CatalogQueries
     /// <param name="sinceXid">Null asks for all rows, and then the query does not use xmin.</param>
     /// <param name="hasSqlBodies">PostgreSQL 14 and later: functions may have a parsed body.</param>
     internal static string SelectRows(IEnumerable<Part> parts, long? sinceXid, bool hasSqlBodies) =>
-        Begin
+        SetupSql
         + string.Concat(
                 from part in parts
                 select $"SELECT '{part.Kind}',{part.Id},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {ChangedSince(sinceXid)};"
@@ -186,7 +189,7 @@ internal static class CatalogQueries
 
     /// <summary>Asks for the ids of all rows of these parts, many in each row, to find those that are gone.</summary>
     internal static string SelectIds(IEnumerable<Part> parts) =>
-        Begin
+        SetupSql
         + string.Concat(
             from part in parts
             select $"SELECT '{part.Kind}',string_agg(id::text,' ') FROM (SELECT ({part.Id})::int8 AS id "

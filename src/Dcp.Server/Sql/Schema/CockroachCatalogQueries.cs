@@ -13,7 +13,7 @@ internal sealed partial class CockroachCatalogQueries
     /// <summary>
     /// CockroachDB ignores SET LOCAL outside a transaction block, even among several statements. The caller ends it.
     /// </summary>
-    private const string Begin = "BEGIN;SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
+    private const string BeginSql = "BEGIN;SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
 
     /// <summary>The schemas of users. Up to 22.2, some built-in functions have none.</summary>
     private const string UserSchemas =
@@ -24,11 +24,11 @@ internal sealed partial class CockroachCatalogQueries
     private const string TriggerTypeOid = "2279";
 
     /// <summary>Asks for the number of tables, views and indexes. PostgreSQL understands it too.</summary>
-    internal const string CountRelations = $"{Begin}SELECT count(*) FROM pg_class";
+    internal const string CountRelations = $"{BeginSql}SELECT count(*) FROM pg_class";
 
     /// <summary>Asks for the built-in functions, as <see cref="CatalogQueries.SelectBuiltIns"/> does.</summary>
     internal const string SelectBuiltIns =
-        $"{Begin}SELECT 'b',oid::int8,regexp_replace(proname::text,'^.*[.]',''),coalesce(provolatile::text,'v'),'' "
+        $"{BeginSql}SELECT 'b',oid::int8,regexp_replace(proname::text,'^.*[.]',''),coalesce(provolatile::text,'v'),'' "
         + $"FROM pg_proc WHERE pronamespace IS NULL OR pronamespace NOT IN {UserSchemas}";
 
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed partial class CockroachCatalogQueries
     /// expression. pg_language is empty in the versions that only have functions in SQL.
     /// </summary>
     internal const string SelectAll =
-        $"{Begin}SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,"
+        $"{BeginSql}SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,"
         + $"coalesce(lower(lanname::text),'sql'),CASE WHEN octet_length(prosrc)<{CatalogQueries.MaxSourceLength} "
         + "THEN prosrc END,array_to_string(proargnames,','),NULL,NULL "
         + $"FROM pg_proc p LEFT JOIN pg_language l ON l.oid=prolang WHERE pronamespace IN {UserSchemas};"
@@ -54,8 +54,8 @@ internal sealed partial class CockroachCatalogQueries
     private readonly List<string?[]> _rows = [];
 
     /// <summary>The names of relations and of functions, by their ids.</summary>
-    private readonly Dictionary<string, string> _relations = [],
-        _functions = [];
+    private readonly Dictionary<string, string> _relationNames = [],
+        _functionNames = [];
 
     /// <summary>Ids for the rows that the catalog does not have. CockroachDB counts its own upwards.</summary>
     private uint _lastId = uint.MaxValue;
@@ -65,10 +65,10 @@ internal sealed partial class CockroachCatalogQueries
         foreach (var row in rows)
         {
             if (row is ["f" or "r", { } id, { } name, ..])
-                (row[0] == "f" ? _functions : _relations)[id] = name;
+                (row[0] == "f" ? _functionNames : _relationNames)[id] = name;
         }
 
-        var relations = _relations.ToLookup(relation => relation.Value, relation => relation.Key);
+        var relations = _relationNames.ToLookup(relation => relation.Value, relation => relation.Key);
         foreach (var row in rows)
             Add(row, relations);
 
@@ -108,7 +108,11 @@ internal sealed partial class CockroachCatalogQueries
                 break;
             case ["t", { } table, var function, var condition]:
                 AddLink(table, "w", function);
-                AddLink(table, "w", AddExpression($"a condition of {_relations.GetValueOrDefault(table)}", condition));
+                AddLink(
+                    table,
+                    "w",
+                    AddExpression($"a condition of {_relationNames.GetValueOrDefault(table)}", condition)
+                );
                 break;
             case ["k", var parent, var child]:
                 AddLink(parent, "w", $"r{child}");
@@ -118,7 +122,7 @@ internal sealed partial class CockroachCatalogQueries
                 break;
             case ["x", { } table, { } role, var expression]:
                 var kind = role == "u" ? "a policy" : "an expression";
-                AddLink(table, role, AddExpression($"{kind} of {_relations.GetValueOrDefault(table)}", expression));
+                AddLink(table, role, AddExpression($"{kind} of {_relationNames.GetValueOrDefault(table)}", expression));
                 break;
         }
     }
@@ -135,9 +139,9 @@ internal sealed partial class CockroachCatalogQueries
         if (functions.Length == 0)
             return;
 
-        var any = AddFunction("any trigger function", "", functions);
-        foreach (var table in _relations.Keys)
-            AddLink(table, "w", any);
+        var anyTriggerId = AddFunction("any trigger function", "", functions);
+        foreach (var table in _relationNames.Keys)
+            AddLink(table, "w", anyTriggerId);
     }
 
     /// <summary>Adds a function for an expression, and returns its id; null if the expression calls nothing.</summary>
@@ -172,7 +176,7 @@ internal sealed partial class CockroachCatalogQueries
         text = text.Replace("::STRING", "::text", StringComparison.Ordinal);
         return FunctionById()
             .Replace(text, match =>
-                _functions.TryGetValue(match.Groups[1].Value, out var name) ? Quote.Identifier(name) : match.Value
+                _functionNames.TryGetValue(match.Groups[1].Value, out var name) ? Quote.Identifier(name) : match.Value
             );
     }
 

@@ -1,9 +1,9 @@
 namespace Dcp.Server.Sql;
 
-/// <summary>The operator's statements about the functions of a database, which go before the catalog.</summary>
+/// <summary>The operator's declarations about the functions of a database, which override the catalog.</summary>
 /// <param name="HarmlessFunctions">Functions that leave nothing in a session (harmless_functions).</param>
 /// <param name="ReadFunctions">Functions that standbys may run (read_functions).</param>
-/// <param name="WriteFunctions">Functions that they must not run (write_functions).</param>
+/// <param name="WriteFunctions">Functions that standbys must not run (write_functions).</param>
 /// <param name="RoutesReads">Statements may go to standbys.</param>
 internal sealed record FunctionDeclarations(
     string HarmlessFunctions,

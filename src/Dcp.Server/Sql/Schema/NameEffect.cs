@@ -5,7 +5,7 @@ namespace Dcp.Server.Sql;
 /// <param name="Description">The reason for its effects, as the rest of a sentence: "runs LISTEN".</param>
 internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string[] Settings, string? Description)
 {
-    /// <summary>Limit of the settings of one name. No more could follow a client.</summary>
+    /// <summary>Maximum number of settings for one name. dcp cannot track more custom settings than this.</summary>
     private const int MaxSettings = CustomSettingNames.MaxCount;
 
     /// <summary>Limit of the length of a reason. The end of a longer chain of calls is the useful part.</summary>

@@ -12,13 +12,15 @@ internal sealed class SchemaEffects
     private readonly Dictionary<ulong, NameEffect> _effects;
     private readonly BuiltIns _builtIns;
 
-    /// <summary>Names before parentheses that are no functions; null if no unknown name is taken for one.</summary>
+    /// <summary>
+    /// Names before parentheses that are not functions; null if no unknown name counts as a function.
+    /// </summary>
     private readonly IReadOnlySet<ulong>? _nonFunctions;
 
     /// <summary>
     /// The effects of names that clients have changed since the catalog was read; null if none has.
     /// </summary>
-    private readonly ConcurrentDictionary<ulong, NameEffect>? _changed;
+    private readonly ConcurrentDictionary<ulong, NameEffect>? _changedEffects;
 
     /// <param name="nonFunctions">Names that were called before the catalog was read, and are not in it.</param>
     internal SchemaEffects(
@@ -53,7 +55,7 @@ internal sealed class SchemaEffects
             other._builtIns,
             other._nonFunctions
         );
-        _changed = other._changed ?? new();
+        _changedEffects = other._changedEffects ?? new();
         (HasReadEffects, HasWriteEffects, RoutesReads, CustomSettings) = (
             other.HasReadEffects,
             other.HasWriteEffects,
@@ -67,7 +69,7 @@ internal sealed class SchemaEffects
     /// </summary>
     internal bool HasReadEffects { get; private set; }
 
-    /// <summary>The same for statements that write.</summary>
+    /// <summary>Writing to some table may have an effect, so every name in a write has to be looked up.</summary>
     internal bool HasWriteEffects { get; private set; }
 
     /// <summary>The analysis says whether a standby may run a text.</summary>
@@ -76,19 +78,21 @@ internal sealed class SchemaEffects
     /// <summary>The list to which texts add the custom settings that they name.</summary>
     internal CustomSettingNames? CustomSettings { get; }
 
-    /// <inheritdoc cref="BuiltIns.Settings"/>
-    internal string[]? Settings => _builtIns.Settings;
+    /// <inheritdoc cref="BuiltIns.ChangeableSettings"/>
+    internal string[]? Settings => _builtIns.ChangeableSettings;
 
     internal SqlAnalysisCache AnalysisCache { get; } = new();
 
-    /// <summary>Names for clients whose session is not followed: only a text's own statements count.</summary>
+    /// <summary>The schema for clients whose session is not tracked: only a text's own statements count.</summary>
     internal static SchemaEffects Untracked { get; } = CreateEmpty(null, routesReads: false);
 
-    /// <summary>Names for a database in which no function, view or table has an effect.</summary>
+    /// <summary>Creates the schema of a database in which no function, view or table has an effect.</summary>
     internal static SchemaEffects CreateEmpty(CustomSettingNames? customSettings, bool routesReads) =>
         new([], routesReads, customSettings);
 
-    /// <summary>Names for a database whose catalog is not read: every statement may do anything.</summary>
+    /// <summary>
+    /// Creates the schema of a database whose catalog has not been read: every statement may do anything.
+    /// </summary>
     internal static SchemaEffects CreateUnknown(CustomSettingNames customSettings)
     {
         NameEffect all = new(
@@ -120,7 +124,7 @@ internal sealed class SchemaEffects
     internal NameEffect? Find(ulong key)
     {
         var loaded = _effects.TryGetValue(key, out var userDefined) ? userDefined : _builtIns.Find(key);
-        if (_changed is null || !_changed.TryGetValue(key, out var changed))
+        if (_changedEffects is null || !_changedEffects.TryGetValue(key, out var changed))
             return loaded;
 
         return loaded is null || ReferenceEquals(loaded, NameEffect.None)
@@ -134,13 +138,13 @@ internal sealed class SchemaEffects
     }
 
     /// <summary>The database has a function of its own with this key.</summary>
-    internal bool Defines(ulong key) => _effects.ContainsKey(key) || _changed?.ContainsKey(key) == true;
+    internal bool Defines(ulong key) => _effects.ContainsKey(key) || _changedEffects?.ContainsKey(key) == true;
 
     /// <summary>A name that <see cref="Find"/> does not know is no function, and not merely a new one.</summary>
     internal bool IsKnownNonFunction(ulong key) => _nonFunctions is null || _nonFunctions.Contains(key);
 
     /// <summary>
-    /// These names together with a change that the catalog does not have yet. One thread at a time.
+    /// This schema together with a change that the catalog does not have yet. One thread at a time.
     /// </summary>
     internal SchemaEffects With(SchemaChange change)
     {
@@ -153,9 +157,9 @@ internal sealed class SchemaEffects
 
         foreach (var target in change.Targets)
         {
-            _graph.Add(updated._changed!, target, effect);
+            _graph.Add(updated._changedEffects!, target, effect);
             if (target != NameKey.EveryStatement && change.Effects != StateEffects.None)
-                _graph.Add(updated._changed!, NameKey.WithUse(target, NameUse.Read), effect);
+                _graph.Add(updated._changedEffects!, NameKey.WithUse(target, NameUse.Read), effect);
         }
 
         // Tables that use a harmless function are only affected if the function matters to standbys.

@@ -1,17 +1,19 @@
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// The names of a database with the names that use each, and the effects that follow from that: a function has those of
+/// The dependency graph of a database's objects, and the effects that propagate along it: a function has those of
 /// the functions that it calls, a table those of its triggers. Immutable once it is built. Any thread.
 /// </summary>
 internal sealed class SchemaGraph
 {
-    /// <summary>A statement that may reach such an effect by chance neither keeps nor closes its server.</summary>
+    /// <summary>
+    /// Effects that pin or close a server. They become Unknown for keys that stand for many statements or tables.
+    /// </summary>
     private const StateEffects SevereEffects =
         StateEffects.NotResettable | StateEffects.NotRestorable | StateEffects.UnknownSettingName;
 
     /// <summary>PostgreSQL's tables have lower ids, and its views this one or higher.</summary>
-    private const uint FirstSystemView = 10_000;
+    private const uint FirstSystemViewOid = 10_000;
 
     private static readonly NameEffect s_hostDependent = new(StateEffects.None, HostDependentNames.Traits);
 
@@ -131,7 +133,7 @@ internal sealed class SchemaGraph
                     Merge(Effects, dependent, new NameEffect(StateEffects.Unknown), "may update pg_settings");
 
                 // Most of PostgreSQL's own views describe the host.
-                if (_routesReads && id >= FirstSystemView)
+                if (_routesReads && id >= FirstSystemViewOid)
                     Merge(Effects, dependent, s_hostDependent, null);
 
                 continue;
@@ -160,20 +162,20 @@ internal sealed class SchemaGraph
             dependents.Add(dependent);
     }
 
-    private void Propagate(IDictionary<ulong, NameEffect> effects, List<ulong> changed)
+    private void Propagate(IDictionary<ulong, NameEffect> effects, List<ulong> changedKeys)
     {
-        for (var i = 0; i < changed.Count; i++)
+        for (var i = 0; i < changedKeys.Count; i++)
         {
-            var key = changed[i];
+            var key = changedKeys[i];
             var effect = Find(effects, key);
             var anyTable = NameKey.WithUse(NameKey.AnyTable, NameKey.GetUse(key));
             if (NameKey.GetUse(key) is NameUse.Read or NameUse.Write && Merge(effects, anyTable, effect, effect.Reason))
-                changed.Add(anyTable);
+                changedKeys.Add(anyTable);
 
             foreach (var dependent in _dependents.GetValueOrDefault(key) ?? [])
             {
                 if (Merge(effects, dependent, effect, effect.Reason))
-                    changed.Add(dependent);
+                    changedKeys.Add(dependent);
             }
         }
     }

@@ -10,7 +10,7 @@ namespace Dcp.Server.Sql;
 internal sealed class SchemaRows
 {
     /// <summary>Types that cannot hold SQL: boolean, the integers, oid, numeric and regclass.</summary>
-    private static readonly string[] s_safeTypes = ["16", "20", "21", "23", "26", "1700", "2205"];
+    private static readonly string[] s_safeTypeOids = ["16", "20", "21", "23", "26", "1700", "2205"];
 
     private readonly Dictionary<char, Dictionary<long, Row>> _parts = CatalogQueries.Parts.ToDictionary(
         part => part.Kind,
@@ -51,7 +51,7 @@ internal sealed class SchemaRows
                     { } name,
                     { } volatility,
                     { } flags,
-                    var used,
+                    var dependencyIds,
                     { } language,
                     var source,
                     var names,
@@ -66,7 +66,7 @@ internal sealed class SchemaRows
                     AnalyzeBody(language, source, names, types)
                 ) with
                 {
-                    Dependencies = GetDependencies(used),
+                    Dependencies = GetDependencies(dependencyIds),
                 },
                 [_, _, { } name, { } relationKind] => new Relation(
                     name,
@@ -74,7 +74,11 @@ internal sealed class SchemaRows
                     relationKind == "m",
                     relationKind == "S"
                 ),
-                [_, _, { } owner, [var role], var used] => new Link(ParseId(owner), role, GetDependencies(used)),
+                [_, _, { } owner, [var role], var dependencyIds] => new Link(
+                    ParseId(owner),
+                    role,
+                    GetDependencies(dependencyIds)
+                ),
                 _ => null,
             };
             if (parsed is not null)
@@ -144,9 +148,16 @@ internal sealed class SchemaRows
 
     private static RoutineArguments ParseArguments(string? names, string? types)
     {
-        var all = names?.Split(',') ?? [];
-        var kinds = types?.Split(',') ?? [];
-        return new(all, [.. all.Where((_, i) => all.Length == kinds.Length && s_safeTypes.Contains(kinds[i]))]);
+        var argumentNames = names?.Split(',') ?? [];
+        var typeOids = types?.Split(',') ?? [];
+        return new(
+            argumentNames,
+            [
+                .. argumentNames.Where(
+                    (_, i) => argumentNames.Length == typeOids.Length && s_safeTypeOids.Contains(typeOids[i])
+                ),
+            ]
+        );
     }
 
     internal abstract record Row;

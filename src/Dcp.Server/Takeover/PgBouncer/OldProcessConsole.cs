@@ -49,12 +49,12 @@ internal sealed class OldProcessConsole : IDisposable
         }
 
         var channel = DescriptorChannel.FromSocket(socket);
-        var owner = channel.PeerUserId;
-        if (!IsTrusted(owner, ProcessOwner.UserId))
+        var peerUserId = channel.PeerUserId;
+        if (!IsTrusted(peerUserId, ProcessOwner.UserId))
         {
             channel.Dispose();
             throw new IOException(
-                $"cannot take over: the process listening on {path} belongs to another system user ({owner})"
+                $"cannot take over: the process listening on {path} belongs to another system user ({peerUserId})"
             );
         }
 
@@ -81,7 +81,8 @@ internal sealed class OldProcessConsole : IDisposable
 
     /// <summary>
     /// Checks the user of the other process. A user with write access to the socket's directory could listen there, and
-    /// hand over clients with any name. Root could change this process anyway, and opens sockets for others.
+    /// hand over clients with any name. Root is trusted, because it controls this process anyway and may open sockets
+    /// for other users.
     /// </summary>
     internal static bool IsTrusted(uint? peerUserId, uint ownUserId) => peerUserId == ownUserId || peerUserId == 0;
 

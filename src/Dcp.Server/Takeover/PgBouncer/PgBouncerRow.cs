@@ -25,9 +25,9 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
     internal string this[string column] => Values.GetValueOrDefault(column, "");
 
     /// <summary>The number of the socket in PgBouncer, and that of the linked one; 0 for none.</summary>
-    internal int Number => ParseNumber("fd");
+    internal int PgBouncerFd => ParseNumber("fd");
 
-    internal int Link => ParseNumber("link");
+    internal int LinkedFd => ParseNumber("link");
 
     /// <summary>The cancel key that the client was given. For a server, the one from the database.</summary>
     internal ulong CancelKey =>
@@ -65,8 +65,8 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
             Age = TimeSpan.Zero,
             Secret = this["password"] is { Length: > 0 } secret ? secret : null,
             Keys =
-                ParseKey("scram_client_key") is { } client && ParseKey("scram_server_key") is { } server
-                    ? new ScramKeys(client, server)
+                ParseKey("scram_client_key") is { } clientKey && ParseKey("scram_server_key") is { } serverKey
+                    ? new ScramKeys(clientKey, serverKey)
                     : null,
             Statements = [],
             HasPartialParameters = true,
@@ -85,7 +85,7 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
 
     private byte[]? ParseKey(string column)
     {
-        if (this[column] is not ['\\', 'x', .. var digits] || digits.Length != 2 * ScramKeys.Length)
+        if (this[column] is not ['\\', 'x', .. var digits] || digits.Length != 2 * ScramKeys.KeyLength)
             return null;
         try
         {

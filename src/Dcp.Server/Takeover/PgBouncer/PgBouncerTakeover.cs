@@ -25,7 +25,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     private readonly OldProcessConsole _console;
     private readonly List<PgBouncerRow> _clients = [];
     private readonly Dictionary<int, PgBouncerRow> _servers = [];
-    private readonly List<BorrowedSocket> _borrowed = [];
+    private readonly List<BorrowedSocket> _borrowedListeners = [];
     private SessionHost? _host;
     private RoundRobinIndex _reactorRotation;
 
@@ -88,7 +88,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     {
         if (_host is null)
             await AbortAsync();
-        foreach (var listener in _borrowed)
+        foreach (var listener in _borrowedListeners)
             listener.Dispose();
         _console.Dispose();
     }
@@ -99,7 +99,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     /// </summary>
     private async Task SuspendAsync()
     {
-        var limit = _settings.SuspendTimeout > TimeSpan.Zero ? _settings.SuspendTimeout / 2 : TimeSpan.FromSeconds(5);
+        var timeout = _settings.SuspendTimeout > TimeSpan.Zero ? _settings.SuspendTimeout / 2 : TimeSpan.FromSeconds(5);
         var isTimedOut = false;
         using var watchdog = TimeProvider.System.CreateTimer(
             _ =>
@@ -108,7 +108,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
                 _console.Interrupt();
             },
             null,
-            limit,
+            timeout,
             Timeout.InfiniteTimeSpan
         );
         try
@@ -118,7 +118,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
         catch (IOException) when (Volatile.Read(ref isTimedOut))
         {
             throw new IOException(
-                $"cannot take over: PgBouncer did not become idle within {limit.TotalSeconds} s (half of "
+                $"cannot take over: PgBouncer did not become idle within {timeout.TotalSeconds} s (half of "
                     + $"suspend_timeout): clients are waiting for a server or a response; {StillRunningMessage}"
             );
         }
@@ -137,16 +137,16 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     /// </summary>
     private async Task ThrowIfTlsInUseAsync()
     {
-        var clients = (await _console.RunAsync("SHOW CLIENTS")).Count(row =>
+        var clientCount = (await _console.RunAsync("SHOW CLIENTS")).Count(row =>
             row.GetValueOrDefault("tls", "").Length > 0 && row["database"] != DcpConfig.ConsoleDatabase
         );
-        var servers = (await _console.RunAsync("SHOW SERVERS")).Count(row =>
+        var serverCount = (await _console.RunAsync("SHOW SERVERS")).Count(row =>
             row.GetValueOrDefault("tls", "").Length > 0 && row["link"].Length > 0
         );
-        if (clients + servers == 0)
+        if (clientCount + serverCount == 0)
             return;
         throw new IOException(
-            $"cannot take over: {Plural.Format(clients, "client")} and {Plural.Format(servers, "server")} in use "
+            $"cannot take over: {Plural.Format(clientCount, "client")} and {Plural.Format(serverCount, "server")} in use "
                 + $"have TLS connections, which PgBouncer cannot hand over; {StillRunningMessage}. {AlternativeHint}"
         );
     }
@@ -156,13 +156,13 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
         switch (row["task"])
         {
             case "pooler":
-                _borrowed.Add(new BorrowedSocket(row.Descriptor));
+                _borrowedListeners.Add(new BorrowedSocket(row.Descriptor));
                 Listeners.Add((row.GetListenerName(_settings), row.Descriptor));
                 break;
             case "client" when row["database"].Length > 0 && row["user"].Length > 0:
                 _clients.Add(row);
                 break;
-            case "server" when _servers.TryAdd(row.Number, row):
+            case "server" when _servers.TryAdd(row.PgBouncerFd, row):
                 break;
             default:
                 DescriptorChannel.Close(row.Descriptor);
@@ -176,8 +176,8 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
             DescriptorChannel.Close(row.Descriptor);
         _clients.Clear();
         _servers.Clear();
-        foreach (var listener in _borrowed)
-            listener.RestoreBlockingMode();
+        foreach (var listener in _borrowedListeners)
+            listener.RestoreNonBlocking();
         try
         {
             await _console.RunAsync("RESUME");
@@ -208,7 +208,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
         foreach (var row in _clients)
         {
             PgBouncerRow? server = null;
-            if (row.Link != 0 && _servers.Remove(row.Link, out server))
+            if (row.LinkedFd != 0 && _servers.Remove(row.LinkedFd, out server))
                 linkedCount++;
             var reactor = NextReactor();
             reactor.Post(() =>
@@ -246,7 +246,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
             var (processId, secret) = row.GetServerKey();
             server = new ServerConnection(pool, reactor)
             {
-                DedicatedStartup = [],
+                DedicatedStartupParameters = [],
                 IsInherited = session.Mode != PoolMode.Session,
             };
             server.OnConnected(connection, target, endPoint, "");
@@ -270,8 +270,8 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     }
 
     /// <summary>
-    /// Keeps the Unix socket's file, which PgBouncer removes at its end: the socket gets a second name, and then its
-    /// first one back.
+    /// Keeps the Unix socket's file, which PgBouncer removes at its end: the file gets a hard link, from which its
+    /// original name is restored.
     /// </summary>
     private sealed partial class SocketFile : IDisposable
     {
@@ -286,7 +286,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
             if (path.StartsWith('@'))
                 return;
             File.Delete(_backupPath);
-            _hasBackup = Link(path, _backupPath) == 0;
+            _hasBackup = CreateHardLink(path, _backupPath) == 0;
         }
 
         public void Dispose()
@@ -300,6 +300,6 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
 
         [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
         [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        private static partial int Link(string path, string second);
+        private static partial int CreateHardLink(string path, string linkPath);
     }
 }

@@ -13,27 +13,27 @@ internal static class AgentCheck
     /// <summary>The agent's reply, or null if there was none, and the result of the check.</summary>
     internal static async Task<(AgentReply? Reply, CheckResult Result)> RunAsync(CheckRequest request)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(
             request.Reactor,
             request.WithPort(request.Config.AgentPort),
             request.Config.AgentInterval
         );
-        if (check is null)
+        if (checkConnection is null)
             return (null, failure!);
-        using (check)
+        using (checkConnection)
         {
-            for (var isLast = false; ; isLast = !await check.WaitAsync())
+            for (var isLastAttempt = false; ; isLastAttempt = !await checkConnection.WaitAsync())
             {
-                var input = check.Connection.Input;
+                var input = checkConnection.Connection.Input;
                 var end = input.IndexOfAny((byte)'\n', (byte)'\r');
-                if (end < 0 && check.Connection.InputEnded)
+                if (end < 0 && checkConnection.Connection.InputEnded)
                     end = input.Length;
                 if (end > 0)
                     return Parse(Encoding.ASCII.GetString(input[..end]));
                 if (input.Length > MaxLineLength)
                     return (null, CheckResult.Fail("L7RSP", "invalid agent response"));
-                if (end == 0 || isLast)
-                    return (null, check.NoResponseFailure("L7"));
+                if (end == 0 || isLastAttempt)
+                    return (null, checkConnection.NoResponseFailure("L7"));
             }
         }
     }

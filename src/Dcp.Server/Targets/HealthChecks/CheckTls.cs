@@ -15,20 +15,24 @@ internal static class CheckTls
     );
 
     /// <summary>Requests encryption. Null if the check can continue.</summary>
-    internal static async Task<CheckResult?> NegotiateAsync(CheckRequest request, CheckConnection check)
+    internal static async Task<CheckResult?> NegotiateAsync(CheckRequest request, CheckConnection checkConnection)
     {
         if (request.Access.Tls is not { } tls || request.Target.IsUnix)
             return null;
-        FrontendMessages.WriteSslRequest(check.Connection);
-        check.Connection.Flush();
-        for (var isLast = false; check.Connection.Input.IsEmpty; isLast = !await check.WaitAsync())
+        FrontendMessages.WriteSslRequest(checkConnection.Connection);
+        checkConnection.Connection.Flush();
+        for (
+            var isLastAttempt = false;
+            checkConnection.Connection.Input.IsEmpty;
+            isLastAttempt = !await checkConnection.WaitAsync()
+        )
         {
-            if (isLast)
-                return check.NoResponseFailure("L6");
+            if (isLastAttempt)
+                return checkConnection.NoResponseFailure("L6");
         }
 
-        var response = check.Connection.Input.Length == 1 ? (char)check.Connection.Input[0] : '\0';
-        check.Connection.Consume(check.Connection.Input.Length);
+        var response = checkConnection.Connection.Input.Length == 1 ? (char)checkConnection.Connection.Input[0] : '\0';
+        checkConnection.Connection.Consume(checkConnection.Connection.Input.Length);
         if (response == 'N' && !request.Access.TlsRequired)
             return null;
         if (response != 'S')
@@ -36,26 +40,26 @@ internal static class CheckTls
                 "L6RSP",
                 response == 'N' ? "server does not support TLS" : "no response to the SSL request"
             );
-        return await EncryptAsync(check, tls, request.Target.Host);
+        return await EncryptAsync(checkConnection, tls, request.Target.Host);
     }
 
     /// <summary>Begins with TLS at once, and accepts any certificate. Null if the check can continue.</summary>
-    internal static async Task<CheckResult?> StartDirectAsync(CheckConnection check, string host) =>
+    internal static async Task<CheckResult?> StartDirectAsync(CheckConnection checkConnection, string host) =>
         s_unverifiedClient.Value is { Value: { } client }
-            ? await EncryptAsync(check, client, host)
+            ? await EncryptAsync(checkConnection, client, host)
             : CheckResult.Fail("L6RSP", s_unverifiedClient.Value.Problems[0]);
 
-    private static async Task<CheckResult?> EncryptAsync(CheckConnection check, TlsClient client, string host)
+    private static async Task<CheckResult?> EncryptAsync(CheckConnection checkConnection, TlsClient client, string host)
     {
-        check.Connection.Owner = null;
+        checkConnection.Connection.Owner = null;
         var handshake = await TlsConnection.ConnectAsync(
-            check.Connection,
+            checkConnection.Connection,
             new TlsTarget(client, host),
-            check.Remaining
+            checkConnection.Remaining
         );
         if (handshake.Connection is not { } encrypted)
             return CheckResult.Fail("L6RSP", handshake.Error ?? "TLS handshake failed");
-        check.Replace(encrypted);
+        checkConnection.Replace(encrypted);
         return null;
     }
 }

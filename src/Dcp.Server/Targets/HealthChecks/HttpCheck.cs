@@ -14,21 +14,21 @@ internal static class HttpCheck
 
     internal static async Task<CheckResult> RunAsync(CheckRequest request)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(request);
-        if (check is null)
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
+        if (checkConnection is null)
             return failure!;
-        using (check)
+        using (checkConnection)
         {
             if (
                 request.Config.Method.IsTls
-                && await CheckTls.StartDirectAsync(check, request.Target.Host) is { } tlsFailure
+                && await CheckTls.StartDirectAsync(checkConnection, request.Target.Host) is { } tlsFailure
             )
                 return tlsFailure;
-            check.SendGet(request.Target, request.Config.Method.Path);
-            for (var isLast = false; ; isLast = !await check.WaitAsync())
+            checkConnection.SendGet(request.Target, request.Config.Method.Path);
+            for (var isLastAttempt = false; ; isLastAttempt = !await checkConnection.WaitAsync())
             {
-                var response = check.Connection.Input;
-                var isComplete = isLast || check.Connection.InputEnded;
+                var response = checkConnection.Connection.Input;
+                var isComplete = isLastAttempt || checkConnection.Connection.InputEnded;
                 if (
                     Evaluate(request, response, isComplete) is { } result
                     && !(request.Access.QueriesRole && PatroniResponse.NeedsMoreData(response, isComplete))
@@ -39,8 +39,8 @@ internal static class HttpCheck
                             HostInfo = PatroniResponse.Parse(response),
                         }
                         : result;
-                if (isLast)
-                    return check.NoResponseFailure("L7");
+                if (isLastAttempt)
+                    return checkConnection.NoResponseFailure("L7");
             }
         }
     }
@@ -59,11 +59,11 @@ internal static class HttpCheck
         )
             return CheckResult.Fail("L7RSP", "not an HTTP response");
         var isReadiness = request.Config.Method.IsReadiness;
-        if (isReadiness && status == 503 && request.Config.Status != 503)
+        if (isReadiness && status == 503 && request.Config.ExpectedStatus != 503)
             return ReadinessResponse.Evaluate(statusLine[9..], response, isComplete, request.WasReady);
         // A node reports its own readiness, so a redirect to another one is a failure.
         var isExpected =
-            request.Config.Status is { } expected ? status == expected
+            request.Config.ExpectedStatus is { } expected ? status == expected
             : isReadiness ? status == 200
             : status is >= 200 and < 400;
         return isExpected ? CheckResult.Pass("L7OK", statusLine[9..]) : CheckResult.Fail("L7STS", statusLine[9..]);

@@ -11,24 +11,27 @@ internal static class PatroniResponse
     /// <summary>Longest response, in bytes, with headers. A usual one has 600, and 150 more for each standby.</summary>
     private const int MaxLength = 32 * 1024;
 
-    /// <summary>The rest of the response may arrive, and may have the information.</summary>
+    /// <summary>Whether to wait for more of the response, because the host's information may still arrive.</summary>
     internal static bool NeedsMoreData(ReadOnlySpan<byte> response, bool isComplete)
     {
         if (isComplete || response.Length > MaxLength)
             return false;
-        var end = response.IndexOf("\r\n\r\n"u8);
+        var headerEnd = response.IndexOf("\r\n\r\n"u8);
         // Only Patroni's response is awaited to its end, because other servers may not close the connection after it.
-        return end < 0
-            || (response[..end].IndexOf("application/json"u8) >= 0 && !TryParse(response[(end + 4)..], out _));
+        return headerEnd < 0
+            || (
+                response[..headerEnd].IndexOf("application/json"u8) >= 0
+                && !TryParse(response[(headerEnd + 4)..], out _)
+            );
     }
 
     /// <summary>
-    /// The information in a response. Null if it is not from Patroni, or if Patroni does not know them.
+    /// The information in a response. Null if it is not from Patroni, or if Patroni does not know the host's role.
     /// </summary>
     internal static HostInfo? Parse(ReadOnlySpan<byte> response)
     {
-        var end = response.IndexOf("\r\n\r\n"u8);
-        return end >= 0 && TryParse(response[(end + 4)..], out var info) ? info : null;
+        var headerEnd = response.IndexOf("\r\n\r\n"u8);
+        return headerEnd >= 0 && TryParse(response[(headerEnd + 4)..], out var info) ? info : null;
     }
 
     /// <summary>False if the text is not a complete JSON object.</summary>

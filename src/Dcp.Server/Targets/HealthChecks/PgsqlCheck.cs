@@ -26,11 +26,11 @@ internal static class PgsqlCheck
             );
             check.Connection.Flush();
             using MessageAssembler assembler = new(MaxMessageLength);
-            for (var isLast = false; ; isLast = !await check.WaitAsync())
+            for (var isLastRead = false; ; isLastRead = !await check.WaitAsync())
             {
                 if (ReadResult(request.Access, check, assembler) is { } result)
                     return result;
-                if (isLast)
+                if (isLastRead)
                     return check.NoResponseFailure("L7");
             }
         }
@@ -38,8 +38,8 @@ internal static class PgsqlCheck
 
     private static CheckResult? ReadResult(CheckAccess access, CheckConnection check, MessageAssembler assembler)
     {
-        var result = assembler.Next(check.Connection.Input, out var consumed, out var type, out var body);
-        var checkResult = result switch
+        var assembleResult = assembler.Next(check.Connection.Input, out var consumed, out var type, out var body);
+        var checkResult = assembleResult switch
         {
             AssembleResult.NeedMore => null,
             AssembleResult.Message when (BackendCode)type == BackendCode.Authentication => CheckResult.Pass(

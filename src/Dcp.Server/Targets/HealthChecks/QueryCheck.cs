@@ -17,12 +17,15 @@ internal static class QueryCheck
             var queryRole = request.Access.QueriesRole;
             var info = await probe.RunAsync(session.Parameters, queryRole, queryRole && !request.HidesTimeline);
             var (rows, error) = await session.QueryAsync(request.Config.Query);
-            var first = rows is [[var cell, ..], ..] ? cell : null;
+            var firstCell = rows is [[var cell, ..], ..] ? cell : null;
             var result = error
                 ?? (
-                    request.Config.Expect is not { } expected || first == expected
-                        ? CheckResult.Pass("L7OK", first ?? "")
-                        : CheckResult.Fail("L7STS", $"returned {first ?? "nothing"}, expected {request.Config.Expect}")
+                    request.Config.ExpectedValue is not { } expected || firstCell == expected
+                        ? CheckResult.Pass("L7OK", firstCell ?? "")
+                        : CheckResult.Fail(
+                            "L7STS",
+                            $"returned {firstCell ?? "nothing"}, expected {request.Config.ExpectedValue}"
+                        )
                 );
             return result with { HostInfo = info, HidesTimeline = probe.HidesTimeline };
         }

@@ -12,15 +12,15 @@ internal static class ReadinessResponse
     /// <summary>Longest response, in bytes, with headers. A usual one has a few hundred.</summary>
     private const int MaxLength = 8 * 1024;
 
-    private const string ShuttingDown = "node is shutting down";
+    private const string ShuttingDownReason = "node is shutting down";
 
     /// <summary>
     /// The response of a node that is starting. A node that is draining gives it too, in a virtual cluster or at a
     /// later stage of the drain.
     /// </summary>
-    private const string NotAccepting = "node is not accepting SQL clients";
+    private const string NotAcceptingReason = "node is not accepting SQL clients";
 
-    /// <summary>Decides about the response. Null if the reason has not arrived yet.</summary>
+    /// <summary>Converts the response to a check result. Null if the reason has not arrived yet.</summary>
     /// <param name="status">The response's first line, from the status code on.</param>
     /// <param name="wasReady">The node was ready before, and has not been down since.</param>
     internal static CheckResult? Evaluate(string status, ReadOnlySpan<byte> response, bool isComplete, bool wasReady)
@@ -29,7 +29,7 @@ internal static class ReadinessResponse
             return isComplete || response.Length > MaxLength ? CheckResult.Fail("L7STS", status) : null;
         var info = $"{status[..3]} {reason}";
         // HAProxy's word for a healthy target that wants no new connections: conditionally ok.
-        return reason == ShuttingDown || (reason == NotAccepting && wasReady)
+        return reason == ShuttingDownReason || (reason == NotAcceptingReason && wasReady)
             ? CheckResult.Pass("L7OKC", info) with
             {
                 IsShuttingDown = true,

@@ -1,26 +1,25 @@
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Finds out whether a standby has all commits of a <see cref="Sample"/> although it has not reached its position. The
-/// end of the primary's log stays in its memory while it only has rollbacks and the rows of open transactions.
+/// Finds out whether a standby has all commits of a <see cref="Sample"/> without having reached the sample's WAL
+/// position. That happens because the primary does not flush WAL that holds only rollbacks and uncommitted rows.
 /// </summary>
 /// <remarks>
-/// The probe lists the transactions that had not ended at an earlier sample, up to the last one that had at this
-/// sample. It asks the primary which of them have committed. A standby has the sample's commits if it has those of the
-/// earlier sample and gives the same response. An asynchronous commit that it has not received makes the responses
-/// differ.
+/// The probe lists the transactions that may have ended between an earlier sample and this one. It asks the primary
+/// which of them have committed. A standby has the sample's commits if it has those of the earlier sample and gives the
+/// same response. An asynchronous commit that it has not received makes the responses differ.
 /// </remarks>
 internal sealed class CommitProbe(WalSample earlier, WalSample sample)
 {
     /// <summary>Maximum number of transactions to ask for, including subtransactions.</summary>
     private const int MaxTransactions = 2000;
 
-    internal WalSample Earlier => earlier;
+    internal WalSample EarlierSample => earlier;
 
     internal WalSample Sample => sample;
 
     /// <summary>The column to add to a position query, for <see cref="WalPosition.CommitsHash"/>.</summary>
-    internal string Column { get; } = BuildColumn(earlier.Snapshot, sample.Snapshot);
+    internal string ColumnSql { get; } = BuildColumn(earlier.Snapshot, sample.Snapshot);
 
     /// <summary>The primary's response; null until it has arrived.</summary>
     internal long? CommitsHash { get; set; }

@@ -10,7 +10,7 @@ internal static class LagEvaluator
 
     /// <summary>Updates a target's role and status, and tells the log and the pools of changes.</summary>
     /// <param name="host">Null if the host is not polled for now. </param>
-    /// <param name="primary">The response for the last sample; null if there is none.</param>
+    /// <param name="primary">The primary's last reported position; null if there is none.</param>
     internal static void Apply(
         TargetSet set,
         TargetState target,
@@ -66,10 +66,10 @@ internal static class LagEvaluator
         // A standby that does not answer may lack anything since the poll.
         var since = Math.Min(host.Progress.LagSince ?? now, host.PollingSince ?? now);
         var lag = reactor.Elapsed(Math.Min(since, now), now);
-        var isUnknown = host.UnknownSince is not null;
+        var isUnknown = host.LagUnknownSince is not null;
         // A standby that catches up is only used again when it is well within the limit, so that its state does not
         // change constantly.
-        var isLagging = host.UnknownSince is { } unknownSince
+        var isLagging = host.LagUnknownSince is { } unknownSince
             ? wasLagging || reactor.Elapsed(unknownSince, now) > (maxLag < UnknownLagGrace ? maxLag : UnknownLagGrace)
             : lag > (wasLagging ? maxLag / 2 : maxLag);
         return status with

@@ -46,12 +46,14 @@ internal sealed partial class LagMonitor
     /// <summary>The current time (timestamp). A poll with a later time than this was sent after the call.</summary>
     internal long Now => Math.Max(_reactor.Clock.GetTimestamp(), Volatile.Read(ref _polledAt));
 
-    /// <summary>A number that changes with every update. A reader takes it before it looks at the hosts.</summary>
+    /// <summary>
+    /// A number that changes with every update. A reader saves it before checking the hosts, to detect a missed update.
+    /// </summary>
     internal int Version => Volatile.Read(ref _version);
 
     private bool HasWaiters => Array.Exists(_waiters, static waiters => waiters.HasAny);
 
-    /// <summary>Keeps the rounds going, or starts them again, because a client reads.</summary>
+    /// <summary>Extends or restarts periodic polling, because a client is reading.</summary>
     internal void KeepActive(long now)
     {
         var activePeriod = _reactor.ToTicks(s_activePeriod);
@@ -79,7 +81,7 @@ internal sealed partial class LagMonitor
     }
 
     /// <summary>The time for a poll that is about to be sent. On the monitor's reactor.</summary>
-    /// <param name="after">A value of <see cref="Now"/> that it has to exceed, even if the clock has not
+    /// <param name="after">A value of <see cref="Now"/> that the result must exceed, even if the clock has not
     /// moved.</param>
     internal long NextPollTimestamp(long after)
     {
@@ -88,7 +90,7 @@ internal sealed partial class LagMonitor
         return stamp;
     }
 
-    /// <summary>False if the rounds end, after which the next <see cref="KeepActive"/> starts them.</summary>
+    /// <summary>Returns false if periodic polling should stop. The next <see cref="KeepActive"/> restarts it.</summary>
     private bool TryStayActive()
     {
         Interlocked.Exchange(ref _isActive, 0);
@@ -99,7 +101,7 @@ internal sealed partial class LagMonitor
     }
 
     /// <summary>
-    /// Runs a step after each poll request. Only the signal refers to this, so it ends with the monitor.
+    /// Sends due polls after each request. Only the signal references this task, so it is collected with the monitor.
     /// </summary>
     private async Task RunPollLoopAsync()
     {

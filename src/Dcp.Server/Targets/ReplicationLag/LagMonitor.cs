@@ -16,7 +16,7 @@ internal sealed partial class LagMonitor
     /// <summary>Time after the last read for which the hosts are still polled.</summary>
     private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(3);
 
-    /// <summary>A standby that lacks a sample is polled again after this part of the sample's age.</summary>
+    /// <summary>A standby that lacks a sample is polled again after the sample's age divided by this.</summary>
     private const int BackoffDivisor = 4;
 
     /// <summary>Age of a sample before it gets a probe. On a busy primary, the next commit comes first.</summary>
@@ -37,21 +37,21 @@ internal sealed partial class LagMonitor
     /// <summary>An entry has max_lag without reads, so its standbys have to be judged before any request.</summary>
     private bool _isAlwaysActive;
 
-    internal LagMonitor(string hosts, TargetServices services)
+    internal LagMonitor(string hostsKey, TargetServices services)
     {
-        (Hosts, _reactor, _log, _sendDuePolls) = (hosts, services.Reactors[0], services.Log, SendDuePolls);
+        (HostsKey, _reactor, _log, _sendDuePolls) = (hostsKey, services.Reactors[0], services.Log, SendDuePolls);
         _waiters = [.. services.Reactors.Select(reactor => new LagWaiters(reactor))];
         _pollSignal = new Signal(_reactor);
         _reactor.Post(() => RunInBackground(RunPollLoopAsync()));
     }
 
-    internal string Hosts { get; }
+    internal string HostsKey { get; }
 
-    /// <summary>Lets a task run on its own.</summary>
-    internal void RunInBackground(Task task) => _ = _log.WatchAsync(task, $"{Hosts} lag");
+    /// <summary>Runs a task without awaiting it, and logs its failure.</summary>
+    internal void RunInBackground(Task task) => _ = _log.WatchAsync(task, $"{HostsKey} lag");
 
     /// <summary>The address and the login for a host, from one of its entries.</summary>
-    internal async Task<(CheckRequest? Call, string? Problem)> CreateRequestAsync(HostWalState host)
+    internal async Task<(CheckRequest? Request, string? Problem)> CreateRequestAsync(HostWalState host)
     {
         var (set, target) = host.Subscribers[host.LoginFailures % host.Subscribers.Count];
         var (access, problem) = await set.Services.GetLagAccess!(target.Entry);
@@ -64,10 +64,10 @@ internal sealed partial class LagMonitor
     }
 
     /// <summary>Applies a host's response to the samples and to the standbys' progress.</summary>
-    /// <param name="isNew">The host has just logged in, or has another role or timeline.</param>
-    internal void ApplyPosition(HostWalState host, bool isNew)
+    /// <param name="isNewRole">The host has just logged in, or has another role or timeline.</param>
+    internal void ApplyPosition(HostWalState host, bool isNewRole)
     {
-        if (isNew)
+        if (isNewRole)
             UpdatePrimary();
         var position = host.Position!.Value;
         if (!ReferenceEquals(host, _primary))
@@ -77,22 +77,22 @@ internal sealed partial class LagMonitor
                 _samples.ConsiderProbe(
                     position,
                     host.PassedProbe,
-                    before: _reactor.Now - _reactor.ToTicks(s_probeDelay)
+                    sampledBefore: _reactor.Now - _reactor.ToTicks(s_probeDelay)
                 );
             return;
         }
 
-        host.Probe?.CommitsHash ??= position.CommitsHash;
+        host.LastProbe?.CommitsHash ??= position.CommitsHash;
         _samples.Add(position, host.PolledAt, _reactor.Now + _reactor.ToTicks(position.FlushDelay));
         UpdateAllProgress();
         Volatile.Write(ref _sampledAt, host.PolledAt);
     }
 
-    /// <summary>Tells entries and readers of a host's response, and asks the next polls.</summary>
+    /// <summary>Notifies entries and readers of a host's response, and sends the polls that are due.</summary>
     /// <param name="hasRecovered">The host had failed to answer.</param>
-    internal void NotifyUpdate(HostWalState host, bool isNew, bool hasRecovered)
+    internal void NotifyUpdate(HostWalState host, bool isNewRole, bool hasRecovered)
     {
-        if (isNew)
+        if (isNewRole)
             EvaluateAll();
         foreach (var (set, target) in hasRecovered ? [.. host.Subscribers] : Array.Empty<(TargetSet, TargetState)>())
         {
@@ -105,10 +105,10 @@ internal sealed partial class LagMonitor
     }
 
     /// <summary>Handles the end of a host's session.</summary>
-    /// <param name="isNew">The host has begun to fail.</param>
-    internal void OnDisconnected(HostWalState host, bool isNew)
+    /// <param name="isNewFailure">The host has begun to fail.</param>
+    internal void OnDisconnected(HostWalState host, bool isNewFailure)
     {
-        if (isNew && host.Subscribers is [var (set, target), ..])
+        if (isNewFailure && host.Subscribers is [var (set, target), ..])
         {
             var remedy = host.RejectsPolls
                 ? "; dcp skips standbys with unknown lag (dcp help read-write-splitting)"
@@ -124,7 +124,9 @@ internal sealed partial class LagMonitor
         Notify();
     }
 
-    /// <summary>Asks all hosts, judges the standbys, and plans the next round unless no client reads.</summary>
+    /// <summary>
+    /// Polls all hosts, evaluates the standbys, and schedules the next round while clients are reading.
+    /// </summary>
     private void RunRound()
     {
         _roundTimer?.Cancel();
@@ -185,23 +187,26 @@ internal sealed partial class LagMonitor
     /// </summary>
     private void SendDuePolls()
     {
-        var (now, next) = (_reactor.Clock.GetTimestamp(), long.MaxValue);
+        var (now, nextDueAt) = (_reactor.Clock.GetTimestamp(), long.MaxValue);
         foreach (var host in _hosts.Values)
         {
             var probe = GetProbe(host);
             var dueAt =
                 !host.CanPoll ? long.MaxValue
-                : host.NeedsPoll || (probe is not null && probe != host.Probe) ? now
+                : host.NeedsPoll || (probe is not null && probe != host.LastProbe) ? now
                 : GetNextPollAt(host, now);
             // The full poll shows why a standby is slow.
             if (dueAt <= now)
                 host.Poll(isFull: probe is null && host.Progress.MissingSince < now - (_maxReadWait / 2), probe);
             else
-                next = Math.Min(next, dueAt);
+                nextDueAt = Math.Min(nextDueAt, dueAt);
         }
 
-        if (next != long.MaxValue && _pollTimer is not { IsPending: true })
-            _pollTimer = _reactor.Schedule(_reactor.Elapsed(now, next) + TimeSpan.FromMicroseconds(100), _sendDuePolls);
+        if (nextDueAt != long.MaxValue && _pollTimer is not { IsPending: true })
+            _pollTimer = _reactor.Schedule(
+                _reactor.Elapsed(now, nextDueAt) + TimeSpan.FromMicroseconds(100),
+                _sendDuePolls
+            );
     }
 
     /// <summary>The primary answers a probe first, and then the standbys do until they pass it.</summary>
@@ -215,8 +220,8 @@ internal sealed partial class LagMonitor
                 : null;
 
     /// <summary>
-    /// The time of the next poll to a standby that lacks a sample. Without waiting readers, it is still asked for a
-    /// moment, which shows whether the next ones should wait.
+    /// The time of the next poll to a standby that lacks a sample. Even without waiting readers, it is polled for up to
+    /// reads_wait, to learn whether later reads should wait for it.
     /// </summary>
     private long GetNextPollAt(HostWalState standby, long now) =>
         standby.Progress.MissingSince is not { } since || (now - since >= _maxReadWait && !HasWaiters) ? long.MaxValue
@@ -224,8 +229,8 @@ internal sealed partial class LagMonitor
         : standby.PolledAt + ((standby.PolledAt - since) / BackoffDivisor);
 
     /// <summary>
-    /// Finds the primary whose samples are used. If two hosts claim to be it, that is the one with the higher timeline.
-    /// If that does not decide, there is none, unless they are addresses of one name.
+    /// Finds the primary whose samples are used. Of two primaries, the higher timeline wins. On a tie there is no
+    /// primary, unless both are addresses of the same host name.
     /// </summary>
     private void UpdatePrimary()
     {
@@ -263,7 +268,7 @@ internal sealed partial class LagMonitor
         foreach (var host in _hosts.Values)
         {
             foreach (var (set, target) in host.Subscribers)
-                LagEvaluator.Apply(set, target, isActive ? host : null, _samples.Primary, _reactor);
+                LagEvaluator.Apply(set, target, isActive ? host : null, _samples.PrimaryPosition, _reactor);
         }
     }
 }

@@ -7,7 +7,7 @@ namespace Dcp.Server.Targets;
 internal sealed class LagMonitors
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, LagMonitor> _all = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LagMonitor> _monitorsByHosts = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Returns the monitor for these targets, which measures for them until <see cref="Unsubscribe"/>.
@@ -18,25 +18,25 @@ internal sealed class LagMonitors
         {
             if (set.Lag.Monitor is { } existing)
                 return existing;
-            var hosts = GetHostsKey(set);
-            if (!_all.TryGetValue(hosts, out var monitor))
-                _all[hosts] = monitor = new LagMonitor(hosts, set.Services);
+            var hostsKey = GetHostsKey(set);
+            if (!_monitorsByHosts.TryGetValue(hostsKey, out var monitor))
+                _monitorsByHosts[hostsKey] = monitor = new LagMonitor(hostsKey, set.Services);
             monitor.Sets = [.. monitor.Sets, set];
             return set.Lag.Monitor = monitor;
         }
     }
 
-    /// <param name="force">False: only if the set has other hosts now.</param>
+    /// <param name="force">If false, unsubscribes only if the set's hosts have changed.</param>
     internal void Unsubscribe(TargetSet set, bool force = true)
     {
         lock (_gate)
         {
-            if (set.Lag.Monitor is not { } monitor || (!force && monitor.Hosts == GetHostsKey(set)))
+            if (set.Lag.Monitor is not { } monitor || (!force && monitor.HostsKey == GetHostsKey(set)))
                 return;
             set.Lag.Monitor = null;
             monitor.Sets = Array.FindAll(monitor.Sets, other => !ReferenceEquals(other, set));
             if (monitor.Sets.Length == 0)
-                _all.Remove(monitor.Hosts);
+                _monitorsByHosts.Remove(monitor.HostsKey);
         }
     }
 

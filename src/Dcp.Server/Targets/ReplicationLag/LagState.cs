@@ -5,10 +5,10 @@ internal sealed class LagState
 {
     private volatile LagStatus _status = new();
     private volatile HostWalState? _walState;
-    private int _readers;
+    private int _readerCount;
 
     /// <summary>Number of clients that read from the standby.</summary>
-    internal int ReaderCount => Volatile.Read(ref _readers);
+    internal int ReaderCount => Volatile.Read(ref _readerCount);
 
     /// <summary>The host in its <see cref="LagMonitor"/>; null if it is not polled.</summary>
     internal HostWalState? WalState
@@ -24,7 +24,7 @@ internal sealed class LagState
         set => _status = value;
     }
 
-    internal void AddReader(int count) => Interlocked.Add(ref _readers, count);
+    internal void AddReader(int count) => Interlocked.Add(ref _readerCount, count);
 }
 
 /// <summary>The state of a host's replay at one moment.</summary>
@@ -39,15 +39,17 @@ internal sealed record LagStatus
     /// <summary>The lag is above max_lag, or unknown. This only counts for a standby.</summary>
     internal bool IsLagging { get; init; }
 
-    /// <summary>As a standby, it gets no connections.</summary>
+    /// <summary>The host gets no connections while it is a standby.</summary>
     internal bool IsExcluded { get; init; }
 
-    /// <summary>The reason for people why the host is late, or does not report its position; otherwise null.</summary>
+    /// <summary>
+    /// A display text that says why the host is lagging or does not report its position; otherwise null.
+    /// </summary>
     internal string? Reason { get; init; }
 
     /// <summary>The host has just been measured, or has failed to be.</summary>
     internal bool IsMeasured { get; init; }
 
-    /// <summary>The status while the host is not polled. A late one stays late.</summary>
+    /// <summary>The status while the host is not polled. A lagging host still counts as lagging.</summary>
     internal LagStatus AsPaused => this with { Lag = null, IsMeasured = false };
 }

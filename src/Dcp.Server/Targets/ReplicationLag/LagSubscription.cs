@@ -31,8 +31,8 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
     }
 
     /// <summary>
-    /// Waits until the standbys are judged by max_lag, for the first client after a pause. That takes a round trip, or
-    /// a second if a standby is behind. On the signal's reactor.
+    /// Waits until the standbys' lag has been measured, for the first client after an idle period. That takes a round
+    /// trip, or a second if a standby is behind. On the signal's reactor.
     /// </summary>
     internal async ValueTask WaitUntilMeasuredAsync(Signal signal)
     {

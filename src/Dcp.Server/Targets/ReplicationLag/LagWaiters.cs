@@ -4,7 +4,7 @@ namespace Dcp.Server.Targets;
 
 /// <summary>
 /// The clients of one reactor that wait for an update from a <see cref="LagMonitor"/>. All are woken together, and
-/// those that still have to wait come back. They share one timer, so a wait allocates nothing. On that reactor.
+/// those that must keep waiting register again. They share one timer, so a wait allocates nothing. On that reactor.
 /// </summary>
 internal sealed class LagWaiters
 {

@@ -15,41 +15,41 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     internal static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     private CheckSession? _session;
-    private WalPosition? _last;
-    private WalPosition? _received;
+    private WalPosition? _lastPosition;
+    private WalPosition? _receivedPosition;
     private ErrorFields? _error;
     private bool _isClosed;
 
     internal interface IOwner
     {
         /// <summary>The host's current address and login; null if there is none, with the reason.</summary>
-        Task<(CheckRequest? Call, string? Problem)> CreateRequestAsync();
+        Task<(CheckRequest? Request, string? Problem)> CreateRequestAsync();
 
         /// <summary>A poll can be sent.</summary>
         void OnLoggedIn();
 
-        void AnsweredPollAt(in WalPosition position);
+        void OnPosition(in WalPosition position);
 
         /// <summary>The session is over.</summary>
         /// <param name="problem">Null if a session that had worked was closed, which says nothing about the
         /// host.</param>
-        /// <param name="isRejection">The host runs, and does not answer such polls.</param>
+        /// <param name="isRejection">The host is up, but rejects position queries.</param>
         void OnClosed(string? problem, bool isRejection);
     }
 
-    /// <summary>The session has logged in, and owes no response.</summary>
+    /// <summary>The session has logged in, and has no poll outstanding.</summary>
     internal bool CanPoll => _session is not null && !_isClosed && PollingSince is null;
 
     /// <summary>The time of the poll that is not answered yet (timestamp); null if there is none.</summary>
     internal long? PollingSince { get; private set; }
 
-    /// <summary>Logs in, and reads answers until the session ends.</summary>
+    /// <summary>Logs in, and reads responses until the session ends.</summary>
     internal async Task RunAsync()
     {
-        var (call, problem) = await owner.CreateRequestAsync();
-        if (call is not null && !_isClosed)
+        var (request, problem) = await owner.CreateRequestAsync();
+        if (request is not null && !_isClosed)
         {
-            var (session, failure) = await CheckSession.OpenAsync(call);
+            var (session, failure) = await CheckSession.OpenAsync(request);
             using (_session = session)
                 problem = session is null ? failure!.Info : await ReadAsync(session.CheckConnection);
         }
@@ -59,18 +59,18 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     }
 
     /// <param name="isFull">Also ask for the host's role, timeline and cluster.</param>
-    /// <param name="probe">A poll to add to a short one, or null.</param>
+    /// <param name="probe">A probe to append to a short poll, or null.</param>
     internal void Poll(bool isFull, CommitProbe? probe = null)
     {
         var sql =
-            isFull || _last is not { } last ? WalPosition.FullSql
+            isFull || _lastPosition is not { } last ? WalPosition.FullSql
             : last.InRecovery ? WalPosition.StandbySql
             : WalPosition.PrimarySql;
-        _session!.Send(probe is null || sql == WalPosition.FullSql ? sql : $"{sql},{probe.Column}");
+        _session!.Send(probe is null || sql == WalPosition.FullSql ? sql : $"{sql},{probe.ColumnSql}");
         PollingSince = reactor.Now;
     }
 
-    /// <summary>Checks the time limit of the current poll.</summary>
+    /// <summary>Wakes the read loop, which checks the current poll's timeout.</summary>
     internal void CheckTimeout() => _session?.CheckConnection.Signal.Set();
 
     /// <summary>Ends the session without telling its owner.</summary>
@@ -90,7 +90,7 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
             if (Read(check.Connection) is { } problem)
                 return problem;
             if (!check.Connection.IsAlive)
-                return _last is null ? _error?.Message ?? "connection closed without a response" : null;
+                return _lastPosition is null ? _error?.Message ?? "connection closed without a response" : null;
             if (PollingSince is { } since && reactor.Elapsed(since, reactor.Now) >= ResponseTimeout)
                 return "response timed out";
             await check.Signal.WaitAsync();
@@ -108,21 +108,21 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
             var code = (BackendCode)scanner.Type;
             var body = connection.Input[MessageScanner.HeaderSize..length];
             if (code == BackendCode.DataRow)
-                _received = WalPosition.Parse(body, _last ?? default);
+                _receivedPosition = WalPosition.Parse(body, _lastPosition ?? default);
             else if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out var error))
                 _error = error;
             connection.Consume(length);
             if (code != BackendCode.ReadyForQuery)
                 continue;
-            if (_received is not { } position || _error is not null || PollingSince is null)
+            if (_receivedPosition is not { } position || _error is not null || PollingSince is null)
                 return _error?.Message ?? "invalid response";
             // A promoted standby has a new timeline, which only the full poll shows.
-            var isPromoted = _last is { InRecovery: true } && !position.InRecovery;
-            (_last, _received, PollingSince) = (isPromoted ? null : position, null, null);
+            var isPromoted = _lastPosition is { InRecovery: true } && !position.InRecovery;
+            (_lastPosition, _receivedPosition, PollingSince) = (isPromoted ? null : position, null, null);
             if (isPromoted)
                 Poll(isFull: true);
             else
-                owner.AnsweredPollAt(position);
+                owner.OnPosition(position);
         }
 
         return connection.Input.Length > CheckSession.MaxMessageLength ? "response is too long" : null;

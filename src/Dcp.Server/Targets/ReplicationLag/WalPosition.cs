@@ -12,10 +12,10 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
 {
     /// <summary>
     /// One query for primaries and standbys, because a host may have been promoted since the last one. A confirmed
-    /// commit is before the insert position; with <c>synchronous_commit = off</c> it may be after all others. Only
-    /// members of pg_monitor can read the timeline that a standby receives. Others see a new one after the next
-    /// checkpoint, and until then the standby counts as one on the old timeline. PostgreSQL 19 calls BufferPin
-    /// Buffer.
+    /// commit is before the insert position; with <c>synchronous_commit = off</c> it may be beyond the write and flush
+    /// positions. Only members of pg_monitor can read the timeline that a standby receives. Others see a new one after
+    /// the next checkpoint, and until then the standby counts as one on the old timeline. PostgreSQL 19 renames the
+    /// wait type BufferPin to Buffer.
     /// </summary>
     internal const string FullSql = """
         SELECT r,
@@ -40,7 +40,7 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
         "SELECT false,pg_catalog.pg_current_wal_insert_lsn(),pg_catalog.pg_current_wal_flush_lsn(),"
         + "pg_catalog.txid_current_snapshot()";
 
-    /// <summary>The same for a standby.</summary>
+    /// <summary>The first four columns for a standby.</summary>
     internal const string StandbySql =
         "SELECT pg_catalog.pg_is_in_recovery(),pg_catalog.pg_last_wal_replay_lsn(),NULL,"
         + "pg_catalog.txid_current_snapshot()";
@@ -57,7 +57,7 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
     /// <summary>The identifier that a primary shares with its standbys.</summary>
     internal long SystemId { get; init; }
 
-    /// <summary>For a primary: maximum time until a commit is on the disk that was confirmed before.</summary>
+    /// <summary>For a primary: maximum time for a confirmed asynchronous commit to reach the disk.</summary>
     internal TimeSpan FlushDelay { get; init; }
 
     /// <summary>

@@ -5,9 +5,9 @@ namespace Dcp.Server.Targets;
 /// that was confirmed before <paramref name="Until"/>.
 /// </summary>
 /// <param name="Since">The time of the first poll with this response (timestamp).</param>
-/// <param name="Until">The time of the last one.</param>
+/// <param name="Until">The time of the last poll with this response.</param>
 /// <param name="Lsn">All commits are before this position.</param>
-/// <param name="FlushedLsn">The part of that which is on the disk, and which standbys can therefore have.</param>
+/// <param name="FlushedLsn">The flushed position, up to which standbys can have received WAL.</param>
 internal readonly record struct WalSample(
     long Since,
     long Until,
@@ -29,11 +29,11 @@ internal readonly record struct WalSample(
 }
 
 /// <summary>A standby's position among the samples. All values are timestamps.</summary>
-/// <param name="CaughtUpTo">It has every commit that was confirmed before; <see cref="Never"/> if there is no such
-/// time.</param>
+/// <param name="CaughtUpTo">The standby has every commit confirmed before this time; <see cref="Never"/> if there is no
+/// such time.</param>
 /// <param name="MissingSince">The time of the oldest sample that it has not reached; null if it has reached
 /// all.</param>
-/// <param name="LagSince">The same for the parts of samples that are on the primary's disk.</param>
+/// <param name="LagSince">Like MissingSince, but counts only WAL that the primary has flushed.</param>
 internal readonly record struct ReplayProgress(long CaughtUpTo, long? MissingSince, long? LagSince)
 {
     internal const long Never = long.MinValue;
@@ -63,7 +63,7 @@ internal sealed class WalSamples
     internal CommitProbe? Probe { get; private set; }
 
     /// <summary>The primary's last response; null if there are no samples.</summary>
-    internal WalPosition? Primary { get; private set; }
+    internal WalPosition? PrimaryPosition { get; private set; }
 
     /// <summary>Adds a response of the primary.</summary>
     /// <param name="flushedAt">The time from which the commits before this response are certainly on the disk.</param>
@@ -72,7 +72,7 @@ internal sealed class WalSamples
         // Positions on two timelines cannot be compared.
         if (!IsComparable(primary))
             Clear();
-        Primary = primary;
+        PrimaryPosition = primary;
         if (_flushedAt is not null && _samples[^1].Snapshot.EndedCount == primary.Snapshot.EndedCount)
         {
             Extend(primary, polledAt);
@@ -94,7 +94,7 @@ internal sealed class WalSamples
     internal void Clear()
     {
         _samples.Clear();
-        Primary = null;
+        PrimaryPosition = null;
         StartNewEpoch();
     }
 
@@ -122,8 +122,8 @@ internal sealed class WalSamples
     /// <summary>
     /// Makes a <see cref="Probe"/> for the last sample, if a standby has not reached it but seems to have its commits.
     /// </summary>
-    /// <param name="before">A later sample gets none yet.</param>
-    internal void ConsiderProbe(in WalPosition standby, CommitProbe? passedProbe, long before)
+    /// <param name="sampledBefore">A sample newer than this time gets no probe yet.</param>
+    internal void ConsiderProbe(in WalPosition standby, CommitProbe? passedProbe, long sampledBefore)
     {
         if (_flushedAt is null || !IsComparable(standby))
             return;
@@ -131,7 +131,7 @@ internal sealed class WalSamples
         var seemsCurrent = standby.Lsn >= last.FlushedLsn || standby.Snapshot.Xmax >= last.Snapshot.Xmax;
         if (
             !seemsCurrent
-            || last.Since > before
+            || last.Since > sampledBefore
             || last.IsReachedBy(standby, passedProbe)
             || Probe?.Covers(last) == true
         )
@@ -149,19 +149,19 @@ internal sealed class WalSamples
     internal CommitProbe? GetProbe(in WalPosition standby, CommitProbe? passedProbe) =>
         Probe is { CommitsHash: not null } probe
         && IsComparable(standby)
-        && probe.Earlier.IsReachedBy(standby, passedProbe)
+        && probe.EarlierSample.IsReachedBy(standby, passedProbe)
         && !probe.Sample.IsReachedBy(standby, passedProbe)
             ? probe
             : null;
 
     private bool IsComparable(in WalPosition host) =>
-        Primary is { } primary && primary.SystemId == host.SystemId && primary.Timeline == host.Timeline;
+        PrimaryPosition is { } primary && primary.SystemId == host.SystemId && primary.Timeline == host.Timeline;
 
     /// <summary>Records that nothing has committed since the last sample.</summary>
     private void Extend(in WalPosition primary, long polledAt)
     {
         var last = _samples[^1];
-        // While an older transaction runs, no snapshot of a standby shows that it has the later ones.
+        // While an older transaction runs, a standby's snapshot cannot prove that it has the later commits.
         if (last.Snapshot.RunningCount > 0 && polledAt >= _flushedAt)
             last = last with { Lsn = Math.Min(last.Lsn, primary.FlushedLsn) };
         var flushed = Math.Min(primary.FlushedLsn, last.Lsn);

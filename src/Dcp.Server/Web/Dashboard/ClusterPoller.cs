@@ -4,8 +4,8 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Web.Dashboard;
 
 /// <summary>
-/// The last answer of the cluster's manager. It is asked again while a browser shows the page, never twice at once, and
-/// no thread waits for it. Any thread.
+/// Caches the cluster manager's state. It is refreshed in the background, one query at a time, while a browser shows
+/// the page. Any thread.
 /// </summary>
 internal sealed class ClusterPoller(IClusterManager? manager, PoolerLog log, TimeProvider clock)
 {
@@ -14,12 +14,12 @@ internal sealed class ClusterPoller(IClusterManager? manager, PoolerLog log, Tim
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(15);
 
     private readonly Lock _lock = new();
-    private ClusterManagerState? _last;
+    private ClusterManagerState? _lastState;
     private long _receivedAt;
     private long? _queriedAt;
-    private Task _query = Task.CompletedTask;
+    private Task _queryTask = Task.CompletedTask;
 
-    /// <summary>The answer; null if there is none, or if it is too old.</summary>
+    /// <summary>The cached state; null if there is none, or if it is too old.</summary>
     internal ClusterManagerState? GetLatest()
     {
         if (manager is null)
@@ -27,14 +27,15 @@ internal sealed class ClusterPoller(IClusterManager? manager, PoolerLog log, Tim
         lock (_lock)
         {
             if (
-                _query.IsCompleted && (_queriedAt is not { } queriedAt || clock.GetElapsedTime(queriedAt) >= s_interval)
+                _queryTask.IsCompleted
+                && (_queriedAt is not { } queriedAt || clock.GetElapsedTime(queriedAt) >= s_interval)
             )
             {
                 _queriedAt = clock.GetTimestamp();
-                _query = log.WatchAsync(Task.Run(QueryAsync), "web: cluster");
+                _queryTask = log.WatchAsync(Task.Run(QueryAsync), "web: cluster");
             }
 
-            return _last is not null && clock.GetElapsedTime(_receivedAt) < s_maxAge ? _last : null;
+            return _lastState is not null && clock.GetElapsedTime(_receivedAt) < s_maxAge ? _lastState : null;
         }
     }
 
@@ -45,11 +46,11 @@ internal sealed class ClusterPoller(IClusterManager? manager, PoolerLog log, Tim
         {
             var state = await manager!.QueryAsync(timeout.Token).ConfigureAwait(false);
             lock (_lock)
-                (_last, _receivedAt) = (state, clock.GetTimestamp());
+                (_lastState, _receivedAt) = (state, clock.GetTimestamp());
         }
         catch (OperationCanceledException)
         {
-            // The old answer expires, and the manager is asked again.
+            // Timed out. The cached state expires, and the manager is queried again.
         }
     }
 }

@@ -46,36 +46,36 @@ internal sealed class ClusterStatusWriter(ClusterPoller poller)
         json.WriteStartObject("manager");
         json.WriteString("coordinator", managerState.Coordinator);
         json.WriteBoolean("quorum", managerState.HasQuorum);
-        json.WriteBoolean("fencing", managerState.Fencing);
-        json.WriteBoolean("maintenance", managerState.Maintenance);
+        json.WriteBoolean("fencing", managerState.IsFencingEnabled);
+        json.WriteBoolean("maintenance", managerState.IsInMaintenance);
         json.WriteEndObject();
     }
 
-    private static void WriteNode(Utf8JsonWriter json, NodeStatus node, ManagedNode? managed)
+    private static void WriteNode(Utf8JsonWriter json, NodeStatus node, ManagedNode? managedNode)
     {
         json.WriteString("name", node.Name);
         json.WriteNumber("id", node.Id);
         json.WriteString("state", node.State);
         json.WriteString("version", node.Version);
         json.WriteString("detail", node.Detail);
-        json.WriteString("managed", managed?.State);
-        if (managed?.ReachesDatabase is { } reachesDatabase)
+        json.WriteString("managed", managedNode?.State);
+        if (managedNode?.ReachesDatabase is { } reachesDatabase)
             json.WriteBoolean("database", reachesDatabase);
         else
             json.WriteNull("database");
     }
 
-    private static void WriteBudget(Utf8JsonWriter json, BudgetStatus part)
+    private static void WriteBudget(Utf8JsonWriter json, BudgetStatus budget)
     {
-        json.WriteString("budget", part.Budget);
-        json.WriteString("node", part.Node);
-        json.WriteNumber("total", part.Total);
-        json.WriteNumber("guaranteed", part.Guaranteed);
-        json.WriteNumber("limit", part.Guaranteed + part.Held);
-        if (part.Used is { } used)
+        json.WriteString("budget", budget.Budget);
+        json.WriteString("node", budget.Node);
+        json.WriteNumber("total", budget.Total);
+        json.WriteNumber("guaranteed", budget.Guaranteed);
+        json.WriteNumber("limit", budget.Guaranteed + budget.ExtraShare);
+        if (budget.Used is { } used)
             json.WriteNumber("used", used);
         else
             json.WriteNull("used");
-        json.WriteString("state", part.State);
+        json.WriteString("state", budget.State);
     }
 }

@@ -47,25 +47,28 @@ internal sealed class DashboardHistory : IDisposable
     {
         lock (_lock)
         {
-            var now = ReadTotals();
-            var seconds = Math.Max(1, (now.At - _previous.At).TotalSeconds);
+            var totals = ReadTotals();
+            var seconds = Math.Max(1, (totals.At - _previous.At).TotalSeconds);
             LatencyStats latencies = new();
-            latencies.Add([.. now.Latencies.Zip(_previous.Latencies, (item, other) => Math.Max(0, item - other))], 0);
+            latencies.Add(
+                [.. totals.Latencies.Zip(_previous.Latencies, (current, previous) => Math.Max(0, current - previous))],
+                0
+            );
             if (_points.Count == MaxPoints)
                 _points.Dequeue();
             _points.Enqueue(
                 new Point(
-                    now.At,
+                    totals.At,
                     _control.Host.ClientCount,
                     _control.Host.Pools.All.Sum(pool => pool.Snapshot().Waiting),
-                    Math.Max(0, now.Transactions - _previous.Transactions) / seconds,
-                    Math.Max(0, now.Rejected - _previous.Rejected),
+                    Math.Max(0, totals.Transactions - _previous.Transactions) / seconds,
+                    Math.Max(0, totals.Rejected - _previous.Rejected),
                     latencies.Quantile(0.5),
                     latencies.Quantile(0.99),
-                    OldestUnfinished()
+                    GetMaxRequestAge()
                 )
             );
-            _previous = now;
+            _previous = totals;
         }
     }
 
@@ -90,7 +93,7 @@ internal sealed class DashboardHistory : IDisposable
         json.WriteEndArray();
     }
 
-    private double OldestUnfinished() =>
+    private double GetMaxRequestAge() =>
         _control
             .Host.Pools.All.Select(PoolLoad.From)
             .Select(load => (double)Math.Max(load.MaxWait, load.MaxRequestAge))
@@ -109,11 +112,13 @@ internal sealed class DashboardHistory : IDisposable
 
         var rejected =
             _control
-                .Host.Log.Closes.All.Where(entry =>
+                .Host.Log.CloseCounts.All.Where(entry =>
                     entry.Side == CloseSide.Client && !s_normalCloseReasons.Contains(entry.Reason)
                 )
-                .Sum(entry => entry.Increment)
-            + _control.Frontends.All.Select(frontend => frontend.Snapshot()).Sum(found => found.Failed + found.Denied);
+                .Sum(entry => entry.Count)
+            + _control
+                .Frontends.All.Select(frontend => frontend.Snapshot())
+                .Sum(snapshot => snapshot.Failed + snapshot.Denied);
         return new Totals(_clock.GetUtcNow(), transactions, rejected, latencies.Counts);
     }
 
@@ -128,17 +133,17 @@ internal sealed class DashboardHistory : IDisposable
     /// <param name="Rejected">The clients since the previous point that were refused or disconnected.</param>
     /// <param name="Median">The median duration of transactions as clients see them, in seconds.</param>
     /// <param name="P99">The duration that 99 % of the transactions did not exceed, in seconds.</param>
-    /// <param name="Unfinished">The age of the oldest request without an answer, in seconds. During a stall no
+    /// <param name="MaxRequestAge">The age of the oldest request without a response, in seconds. During a stall no
     /// transaction ends, and this is the only latency there is.</param>
     private readonly record struct Point(
         DateTimeOffset At,
         int Clients,
         int Waiting,
-        double Transactions,
+        double TransactionRate,
         long Rejected,
         double Median,
         double P99,
-        double Unfinished
+        double MaxRequestAge
     )
     {
         internal void Write(Utf8JsonWriter json)
@@ -147,11 +152,11 @@ internal sealed class DashboardHistory : IDisposable
             json.WriteNumberValue(At.ToUnixTimeMilliseconds());
             json.WriteNumberValue(Clients);
             json.WriteNumberValue(Waiting);
-            json.WriteNumberValue(Math.Round(Transactions, 1));
+            json.WriteNumberValue(Math.Round(TransactionRate, 1));
             json.WriteNumberValue(Rejected);
             json.WriteNumberValue(Median);
             json.WriteNumberValue(P99);
-            json.WriteNumberValue(Math.Round(Unfinished, 3));
+            json.WriteNumberValue(Math.Round(MaxRequestAge, 3));
             json.WriteEndArray();
         }
     }

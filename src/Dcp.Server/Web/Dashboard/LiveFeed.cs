@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Http;
 namespace Dcp.Server.Web.Dashboard;
 
 /// <summary>
-/// Sends the state of dcp to all browsers that show the page, once a second, as server-sent events. It is written once
-/// for all of them, and not at all if there are none. Slow readers miss some events, and Kestrel disconnects browsers
-/// that do not read. Any thread.
+/// Sends the state of dcp to all browsers that show the page, once a second, as server-sent events. The state is
+/// serialized once for all browsers, and only while there are any. Slow readers miss some events, and Kestrel
+/// disconnects browsers that do not read. Any thread.
 /// </summary>
 internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider clock) : IDisposable
 {
@@ -16,8 +16,8 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly CancellationTokenSource _stopping = new();
-    private TaskCompletionSource<byte[]> _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _stopSource = new();
+    private TaskCompletionSource<byte[]> _nextStatus = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _loop = Task.CompletedTask;
     private int _subscriberCount;
 
@@ -34,14 +34,20 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
 
         try
         {
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopping.Token);
+            using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
+                context.RequestAborted,
+                _stopSource.Token
+            );
             context.Response.ContentType = "text/event-stream";
             context.Response.Headers["X-Accel-Buffering"] = "no";
-            await SendAsync(context, status.Write(), ended.Token).ConfigureAwait(false);
+            await SendAsync(context, status.Write(), linkedSource.Token).ConfigureAwait(false);
             while (hasAccess())
             {
-                var state = await Volatile.Read(ref _next).Task.WaitAsync(ended.Token).ConfigureAwait(false);
-                await SendAsync(context, state, ended.Token).ConfigureAwait(false);
+                var statusJson = await Volatile
+                    .Read(ref _nextStatus)
+                    .Task.WaitAsync(linkedSource.Token)
+                    .ConfigureAwait(false);
+                await SendAsync(context, statusJson, linkedSource.Token).ConfigureAwait(false);
             }
         }
         finally
@@ -53,20 +59,20 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
 
     internal async Task StopAsync()
     {
-        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _stopSource.CancelAsync().ConfigureAwait(false);
         Task loop;
         lock (_lock)
             loop = _loop;
         await loop.ConfigureAwait(false);
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose() => _stopSource.Dispose();
 
     private bool TrySubscribe()
     {
         lock (_lock)
         {
-            if (_subscriberCount >= MaxSubscribers || _stopping.IsCancellationRequested)
+            if (_subscriberCount >= MaxSubscribers || _stopSource.IsCancellationRequested)
                 return false;
             _subscriberCount++;
             if (_loop.IsCompleted)
@@ -80,7 +86,7 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
         using PeriodicTimer timer = new(s_interval, clock);
         try
         {
-            while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(_stopSource.Token).ConfigureAwait(false))
             {
                 lock (_lock)
                 {
@@ -92,10 +98,10 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
                     }
                 }
 
-                var state = status.Write();
+                var statusJson = status.Write();
                 Interlocked
-                    .Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously))
-                    .SetResult(state);
+                    .Exchange(ref _nextStatus, new(TaskCreationOptions.RunContinuationsAsynchronously))
+                    .SetResult(statusJson);
             }
         }
         catch (OperationCanceledException)
@@ -104,11 +110,11 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
         }
     }
 
-    private static async Task SendAsync(HttpContext context, byte[] state, CancellationToken cancellation)
+    private static async Task SendAsync(HttpContext context, byte[] statusJson, CancellationToken cancellation)
     {
         var body = context.Response.Body;
         await body.WriteAsync("data: "u8.ToArray(), cancellation).ConfigureAwait(false);
-        await body.WriteAsync(state, cancellation).ConfigureAwait(false);
+        await body.WriteAsync(statusJson, cancellation).ConfigureAwait(false);
         await body.WriteAsync("\n\n"u8.ToArray(), cancellation).ConfigureAwait(false);
         await body.FlushAsync(cancellation).ConfigureAwait(false);
     }

@@ -11,7 +11,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// </summary>
 internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
 {
-    /// <summary>Limit of clients in one answer, which also has their total number.</summary>
+    /// <summary>Maximum number of clients listed in a response. The total includes the others.</summary>
     private const int MaxClients = 200;
 
     /// <summary><c>GET /api/clients?database=NAME&amp;user=NAME</c>.</summary>
@@ -31,12 +31,12 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
     private static void Write(Utf8JsonWriter json, PoolClient[] clients)
     {
         json.WriteNumber("total", clients.Length);
-        var first = clients
+        var shownClients = clients
             .OrderBy(client => client.State)
-            .ThenBy(client => client.Blocker is not null)
+            .ThenBy(client => client.BlockerProcessId is not null)
             .ThenByDescending(client => client.SinceMs)
             .Take(MaxClients);
-        json.WriteObjects("clients", first, (json, client) => client.Write(json));
+        json.WriteObjects("clients", shownClients, (json, client) => client.Write(json));
     }
 
     private enum State
@@ -53,7 +53,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         double ConnectedMs,
         string Address,
         string Application,
-        int? Server,
+        int? ServerProcessId,
         bool InTransaction
     )
     {
@@ -64,7 +64,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         private Backend? Backend => Holder is null ? null : Activity?.FindBackend(Holder);
 
         /// <summary>The process whose lock the client waits for, if dcp has asked the database.</summary>
-        internal int? Blocker => Backend is { } backend ? Activity!.FindRootBlocker(backend) : null;
+        internal int? BlockerProcessId => Backend is { } backend ? Activity!.FindRootBlocker(backend) : null;
 
         /// <summary>Reads a client. On the session's reactor.</summary>
         internal static PoolClient From(ClientSession session, PoolDiagnostics diagnostics)
@@ -118,15 +118,15 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
             json.WriteNumber("connectedMs", Math.Round(Math.Max(0, ConnectedMs)));
             json.WriteString("address", Address);
             json.WriteString("application", Application);
-            if (Server is { } process)
-                json.WriteNumber("server", process);
+            if (ServerProcessId is { } processId)
+                json.WriteNumber("server", processId);
             if (Holder is null)
                 return;
             json.WriteString("activity", Holder.State);
             json.WriteNumber("activityMs", Math.Round(Math.Max(0, Holder.Duration.TotalMilliseconds)));
             json.WriteString("pinned", Holder.PinReason);
             json.WriteString("statement", Backend?.Statement);
-            if (Blocker is { } blocker)
+            if (BlockerProcessId is { } blocker)
                 json.WriteNumber("blockedBy", blocker);
         }
     }

@@ -7,7 +7,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// <summary><c>GET /api/state-causes</c>: the first rows of SHOW STATE_CAUSES. Any thread.</summary>
 internal sealed class StateCausesWriter(SessionHost host, TimeProvider clock)
 {
-    /// <summary>Limit of statements in one answer.</summary>
+    /// <summary>Maximum number of statements in a response.</summary>
     private const int MaxRows = 200;
 
     internal byte[] Write() => JsonObjects.Write(Write);

@@ -8,7 +8,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// <summary>The statements that took most time in the last hour, as SHOW STATEMENTS has them. Any thread.</summary>
 internal sealed class StatementsWriter(SessionHost host)
 {
-    /// <summary>Limit of statements in one answer, which also has the time of all.</summary>
+    /// <summary>Maximum number of statements listed in a response. The total times include the others.</summary>
     private const int MaxRows = 100;
 
     /// <summary><c>GET /api/statements</c>.</summary>
@@ -21,7 +21,7 @@ internal sealed class StatementsWriter(SessionHost host)
     private void Write(Utf8JsonWriter json, IReadOnlyList<StatementRow> rows)
     {
         json.WriteBoolean("on", host.Settings.TrackStatements);
-        json.WriteNumber("totalMs", Milliseconds(rows.Aggregate(TimeSpan.Zero, (sum, row) => sum + row.Total)));
+        json.WriteNumber("totalMs", Milliseconds(rows.Aggregate(TimeSpan.Zero, (sum, row) => sum + row.TotalTime)));
         json.WriteNumber(
             "databaseMs",
             Milliseconds(rows.Aggregate(TimeSpan.Zero, (sum, row) => sum + row.DatabaseTime))
@@ -34,9 +34,9 @@ internal sealed class StatementsWriter(SessionHost host)
         json.WriteString("database", row.Database);
         json.WriteString("user", row.User);
         json.WriteNumber("calls", row.Stats.Calls);
-        json.WriteNumber("totalMs", Milliseconds(row.Total));
-        json.WriteNumber("meanMs", Milliseconds(row.Mean));
-        json.WriteNumber("maxMs", Milliseconds(row.Max));
+        json.WriteNumber("totalMs", Milliseconds(row.TotalTime));
+        json.WriteNumber("meanMs", Milliseconds(row.MeanTime));
+        json.WriteNumber("maxMs", Milliseconds(row.MaxTime));
         json.WriteNumber("waitMs", Milliseconds(row.WaitTime));
         json.WriteNumber("databaseMs", Milliseconds(row.DatabaseTime));
         json.WriteNumber("sendMs", Milliseconds(row.SendTime));

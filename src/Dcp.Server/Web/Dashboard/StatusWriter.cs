@@ -9,8 +9,10 @@ namespace Dcp.Server.Web.Dashboard;
 /// <summary>Writes the state of dcp as one JSON object on one line, for the page. Any thread.</summary>
 internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
 {
-    private readonly TargetStatusWriter _targets = new(control, clock);
-    private readonly ClusterStatusWriter _cluster = new(new ClusterPoller(control.Manager, control.Host.Log, clock));
+    private readonly TargetStatusWriter _targetWriter = new(control, clock);
+    private readonly ClusterStatusWriter _clusterWriter = new(
+        new ClusterPoller(control.ClusterManager, control.Host.Log, clock)
+    );
 
     internal byte[] Write() => JsonObjects.Write(Write);
 
@@ -24,16 +26,16 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteObjects("pools", pools, WritePool);
         var databases = host.Registry.Databases.OrderBy(database => database.Name, StringComparer.Ordinal);
         json.WriteObjects("databases", databases, WriteDatabase);
-        control.Diagnostics.Watch();
+        control.Diagnostics.MarkWatched();
         Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.Until is null)];
         json.WriteStartArray("problems");
         foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
         json.WriteEndArray();
         json.WriteObjects("diagnoses", problems.Where(problem => problem.Advice is not null), WriteDiagnosis);
-        _targets.Write(json);
-        _cluster.Write(json, control.Cluster);
-        json.WriteObjects("closes", host.Log.Closes.All, WriteClose);
+        _targetWriter.Write(json);
+        _clusterWriter.Write(json, control.Cluster);
+        json.WriteObjects("closes", host.Log.CloseCounts.All, WriteCloseCount);
     }
 
     private void WriteProcess(Utf8JsonWriter json)
@@ -51,7 +53,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
             "state",
             control.IsShuttingDown ? "shutting down"
                 : host.Pools.IsAllPaused ? "paused"
-                : host.Draining.IsEmpty ? "active"
+                : host.DrainingAddresses.IsEmpty ? "active"
                 : "draining"
         );
         json.WriteNumber("clients", host.ClientCount);
@@ -84,8 +86,8 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteEndObject();
         json.WriteNumber("transactions", sum.Transactions);
         json.WriteNumber("queries", sum.Queries);
-        json.WriteNumber("received", sum.Received);
-        json.WriteNumber("sent", sum.Sent);
+        json.WriteNumber("received", sum.BytesReceived);
+        json.WriteNumber("sent", sum.BytesSent);
         json.WriteNumber("questions", sum.StateProbes);
         json.WriteNumber("cleanings", sum.Resets);
         json.WriteNumber("restores", sum.Restores);
@@ -127,7 +129,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteBoolean("disabled", database.IsDisabled);
     }
 
-    private static void WriteClose(Utf8JsonWriter json, (CloseSide Side, string Reason, long Count) close)
+    private static void WriteCloseCount(Utf8JsonWriter json, (CloseSide Side, string Reason, long Count) close)
     {
         json.WriteString("side", close.Side.ToLabel());
         json.WriteString("reason", close.Reason);

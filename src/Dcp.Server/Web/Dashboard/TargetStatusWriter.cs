@@ -14,8 +14,8 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
     {
         var targets =
             from item in TargetSets.All(control)
-            from member in item.TrySet.Members
-            select (item.Kind, item.TrySet, member);
+            from member in item.Set.Members
+            select (item.Kind, item.Set, member);
         json.WriteObjects("targets", targets, WriteTarget);
         json.WriteObjects("frontends", control.Frontends.All, WriteFrontend);
     }
@@ -33,9 +33,9 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteBoolean("up", member.IsServing);
         json.WriteString("admin", member.EffectiveAdmin.ToLabel());
         json.WriteNumber("weight", Math.Round(member.GetEffectiveWeight(clock, clock.GetTimestamp()), 2));
-        json.WriteBoolean("backup", member.Entry.Backup);
+        json.WriteBoolean("backup", member.Entry.IsBackup);
         json.WriteNumber("connections", member.ActiveCount);
-        json.WriteNumber("peak", member.Peak);
+        json.WriteNumber("peak", member.PeakConnections);
         json.WriteNumber("max", member.MaxConn);
         json.WriteNumber("total", member.ChosenCount);
         json.WriteNumber("received", received);
@@ -52,7 +52,7 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteNumber("failures", report?.Failures ?? 0);
         json.WriteNumber("sinceSeconds", (long)member.Uptime.TimeSinceChange.TotalSeconds);
         json.WriteNumber("downSeconds", (long)member.Uptime.Downtime.TotalSeconds);
-        json.WriteNumber("rate", member.Rate.PerSecond);
+        json.WriteNumber("rate", member.ConnectionRate.PerSecond);
         json.WriteObjects("history", report?.History ?? [], (json, result) =>
         {
             json.WriteBoolean("ok", result.Passed);
@@ -62,25 +62,25 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         });
     }
 
-    private static void WriteFrontend(Utf8JsonWriter json, Frontend running)
+    private static void WriteFrontend(Utf8JsonWriter json, Frontend liveFrontend)
     {
-        var frontend = running.Snapshot();
-        json.WriteString("name", frontend.Config.Name);
-        json.WriteString("bind", string.Join(", ", frontend.Config.Binds));
-        json.WriteString("balance", ValueKinds.Balance.Format(frontend.Config.Balance));
-        json.WriteNumber("sessions", frontend.Sessions);
-        json.WriteNumber("peak", frontend.Peak);
-        json.WriteNumber("max", frontend.Config.MaxConn);
-        json.WriteNumber("waiting", frontend.Waiting);
-        json.WriteNumber("total", frontend.Total);
-        json.WriteNumber("received", frontend.BytesReceived);
-        json.WriteNumber("sent", frontend.BytesSent);
-        json.WriteNumber("denied", frontend.Denied);
-        json.WriteNumber("errors", frontend.Failed);
-        json.WriteNumber("retries", frontend.Retries);
-        json.WriteNumber("rate", frontend.Counters.SessionRate.PerSecond);
-        json.WriteNumber("downSeconds", (long)running.Targets.Uptime.Downtime.TotalSeconds);
-        json.WriteNumber("up", frontend.Members.Count(member => member.IsUp));
-        json.WriteNumber("targets", frontend.Members.Count);
+        var snapshot = liveFrontend.Snapshot();
+        json.WriteString("name", snapshot.Config.Name);
+        json.WriteString("bind", string.Join(", ", snapshot.Config.Binds));
+        json.WriteString("balance", ValueKinds.Balance.Format(snapshot.Config.Balance));
+        json.WriteNumber("sessions", snapshot.Sessions);
+        json.WriteNumber("peak", snapshot.PeakSessions);
+        json.WriteNumber("max", snapshot.Config.MaxConn);
+        json.WriteNumber("waiting", snapshot.Waiting);
+        json.WriteNumber("total", snapshot.TotalConnections);
+        json.WriteNumber("received", snapshot.BytesReceived);
+        json.WriteNumber("sent", snapshot.BytesSent);
+        json.WriteNumber("denied", snapshot.Denied);
+        json.WriteNumber("errors", snapshot.Failed);
+        json.WriteNumber("retries", snapshot.Retries);
+        json.WriteNumber("rate", snapshot.Counters.SessionRate.PerSecond);
+        json.WriteNumber("downSeconds", (long)liveFrontend.Targets.Uptime.Downtime.TotalSeconds);
+        json.WriteNumber("up", snapshot.Targets.Count(member => member.IsUp));
+        json.WriteNumber("targets", snapshot.Targets.Count);
     }
 }

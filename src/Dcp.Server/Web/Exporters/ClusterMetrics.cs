@@ -17,7 +17,7 @@ internal static class ClusterMetrics
             MetricType.UpDownCounter,
             "Current problems, as listed by dcp cluster status."
         );
-        if (control.Manager?.ReadHealth() is { } health)
+        if (control.ClusterManager?.ReadHealth() is { } health)
         {
             foreach (var (vip, node) in health.Vips)
                 vips.Add(node is null ? 0 : 1, ("vip", vip));

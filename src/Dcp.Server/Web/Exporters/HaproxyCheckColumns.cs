@@ -23,30 +23,30 @@ internal static class HaproxyCheckColumns
         row["check_rise"] = Number(target.Entry.Check.Rise);
         row["check_fall"] = Number(target.Entry.Check.Fall);
         row["check_health"] = Number(report.Score);
-        row["check_status"] = report.Last?.Code ?? "INI";
+        row["check_status"] = report.LastResult?.Code ?? "INI";
         row["check_desc"] = Describe(row["check_status"]);
-        if (report.Last is not { } last)
+        if (report.LastResult is not { } lastResult)
             return;
-        row["check_duration"] = Number((long)last.Duration.TotalMilliseconds);
-        row["check_code"] = GetCode(last, target.Entry.Check.Method.Kind);
-        row["last_chk"] = last.Info;
+        row["check_duration"] = Number((long)lastResult.Duration.TotalMilliseconds);
+        row["check_code"] = GetCode(lastResult, target.Entry.Check.Method.Kind);
+        row["last_chk"] = lastResult.Info;
     }
 
-    /// <summary>A single answer of an agent changes the state, in either direction.</summary>
+    /// <summary>Adds the agent's columns. Rise and fall are 1, because a single reply changes the state.</summary>
     private static void AddAgent(Dictionary<string, string> row, TargetState target)
     {
         row["agent_rise"] = row["agent_fall"] = "1";
-        row["agent_health"] = target.Agent?.IsUp == false ? "0" : "1";
+        row["agent_health"] = target.AgentReport?.IsUp == false ? "0" : "1";
         row["agent_status"] = target.AgentResult?.Code ?? "INI";
         row["agent_desc"] = Describe(row["agent_status"]);
-        if (target.AgentResult is not { } last)
+        if (target.AgentResult is not { } lastResult)
             return;
-        row["agent_duration"] = Number((long)last.Duration.TotalMilliseconds);
-        row["agent_code"] = GetCode(last, CheckKind.Tcp);
-        row["last_agt"] = last.Info;
+        row["agent_duration"] = Number((long)lastResult.Duration.TotalMilliseconds);
+        row["agent_code"] = GetCode(lastResult, CheckKind.Tcp);
+        row["last_agt"] = lastResult.Info;
     }
 
-    /// <summary>The HTTP status. For other protocols, 0 if the answer was understood, otherwise empty.</summary>
+    /// <summary>The HTTP status. For other protocols, 0 if the response was understood, otherwise empty.</summary>
     private static string GetCode(CheckResult result, CheckKind kind)
     {
         if (result.Code is not ("L7OK" or "L7OKC" or "L7STS"))

@@ -15,8 +15,8 @@ namespace Dcp.Server.Web.Exporters;
 internal static class HaproxyCsv
 {
     /// <summary>
-    /// The columns in HAProxy's order, because tools use their position. The last one ends the part that HAProxy
-    /// guarantees.
+    /// The columns in HAProxy's order, because tools use their position. The final column, "-", ends the part whose
+    /// order HAProxy guarantees.
     /// </summary>
     internal static readonly IReadOnlyList<string> Columns = (
         "pxname,svname,qcur,qmax,scur,smax,slim,stot,bin,bout,dreq,dresp,ereq,econ,eresp,wretr,wredis,status,weight,act,bck,chkfail,chkdown,lastchg,downtime,"
@@ -41,39 +41,44 @@ internal static class HaproxyCsv
         HaproxyRows rows = new(clock);
         text.Append("# ").AppendJoin(',', Columns).Append(",\n");
         // HAProxy's ids of proxies begin with 2 if its own page is the first.
-        var proxy = 2;
+        var proxyId = 2;
         foreach (var frontend in control.Frontends.All)
         {
             var snapshot = frontend.Snapshot();
-            WriteLine(text, HaproxyRows.Frontend(snapshot), proxy, 0);
-            Targets(frontend.Targets, snapshot, proxy++);
+            WriteLine(text, HaproxyRows.Frontend(snapshot), proxyId, 0);
+            WriteBackend(frontend.Targets, snapshot, proxyId++);
         }
 
         foreach (var (kind, set) in TargetSets.All(control))
         {
             if (kind == "database")
-                Targets(set, null, proxy++);
+                WriteBackend(set, null, proxyId++);
         }
 
         return text.ToString();
 
-        void Targets(TargetSet set, FrontendSnapshot? frontend, int number)
+        void WriteBackend(TargetSet set, FrontendSnapshot? frontend, int backendId)
         {
-            var server = 0;
+            var serverId = 0;
             foreach (var target in set.Members)
-                WriteLine(text, rows.Server(set, target, isFrontendTarget: frontend is not null), number, ++server);
-            WriteLine(text, rows.Backend(set, frontend), number, 0);
+                WriteLine(
+                    text,
+                    rows.Server(set, target, isFrontendTarget: frontend is not null),
+                    backendId,
+                    ++serverId
+                );
+            WriteLine(text, rows.Backend(set, frontend), backendId, 0);
         }
     }
 
-    /// <param name="proxy">HAProxy's iid.</param>
-    /// <param name="server">HAProxy's sid; 0 for lines that are not servers.</param>
-    private static void WriteLine(StringBuilder text, Dictionary<string, string> row, int proxy, int server)
+    /// <param name="proxyId">HAProxy's iid.</param>
+    /// <param name="serverId">HAProxy's sid; 0 for lines that are not servers.</param>
+    private static void WriteLine(StringBuilder text, Dictionary<string, string> row, int proxyId, int serverId)
     {
         (row["pid"], row["iid"], row["sid"]) = (
             "1",
-            proxy.ToString(CultureInfo.InvariantCulture),
-            server.ToString(CultureInfo.InvariantCulture)
+            proxyId.ToString(CultureInfo.InvariantCulture),
+            serverId.ToString(CultureInfo.InvariantCulture)
         );
         text.AppendJoin(',', Columns.Select(column => Quote(row.GetValueOrDefault(column, "")))).Append(",\n");
     }

@@ -44,9 +44,9 @@ internal sealed class HaproxyRows(TimeProvider clock)
     internal static Dictionary<string, string> Frontend(FrontendSnapshot frontend)
     {
         var counters = frontend.Counters;
-        var row = Row(frontend.Config.Name, "FRONTEND", "0", s_zeroProxyColumns, s_zeroFrontendColumns);
+        var row = CreateRow(frontend.Config.Name, "FRONTEND", "0", s_zeroProxyColumns, s_zeroFrontendColumns);
         row["scur"] = Number(frontend.Sessions);
-        row["smax"] = Number(frontend.Peak);
+        row["smax"] = Number(frontend.PeakSessions);
         row["slim"] = Number(frontend.MaxSessions);
         row["stot"] = Number(Volatile.Read(ref counters.SessionsStarted));
         row["bin"] = Number(frontend.BytesReceived);
@@ -56,7 +56,7 @@ internal sealed class HaproxyRows(TimeProvider clock)
         row["rate_max"] = Number(counters.SessionRate.Peak);
         row["conn_rate"] = Number(counters.ConnectionRate.PerSecond);
         row["conn_rate_max"] = Number(counters.ConnectionRate.Peak);
-        row["conn_tot"] = Number(frontend.Total);
+        row["conn_tot"] = Number(frontend.TotalConnections);
         return row;
     }
 
@@ -65,18 +65,18 @@ internal sealed class HaproxyRows(TimeProvider clock)
     {
         var targets = set.Members;
         var available = targets.Where(target => target.IsAvailable).ToList();
-        var active = GetActive(available, frontend?.Config.AllBackups ?? false);
-        var chosen = targets.Sum(target => target.ChosenCount);
-        var row = Row(set.Name, "BACKEND", "1", s_zeroProxyColumns, s_zeroBackendColumns);
+        var active = GetActive(available, frontend?.Config.UsesAllBackups ?? false);
+        var chosenCount = targets.Sum(target => target.ChosenCount);
+        var row = CreateRow(set.Name, "BACKEND", "1", s_zeroProxyColumns, s_zeroBackendColumns);
         row["qcur"] = Number(frontend?.Waiting ?? 0);
         row["qmax"] = Number(frontend?.WaitingPeak ?? 0);
         row["scur"] = Number(targets.Sum(target => target.ActiveCount));
-        row["smax"] = Number(set.Peak);
-        row["stot"] = Number(chosen);
-        row["rate"] = Number(set.Rate.PerSecond);
-        row["rate_max"] = Number(set.Rate.Peak);
-        row["lbtot"] = Number(chosen);
-        row["connect"] = Number(chosen);
+        row["smax"] = Number(set.PeakConnections);
+        row["stot"] = Number(chosenCount);
+        row["rate"] = Number(set.ConnectionRate.PerSecond);
+        row["rate_max"] = Number(set.ConnectionRate.Peak);
+        row["lbtot"] = Number(chosenCount);
+        row["connect"] = Number(chosenCount);
         row["bin"] = Number(targets.Sum(target => target.Traffic.Received));
         row["bout"] = Number(targets.Sum(target => target.Traffic.Sent));
         row["econ"] = Number(targets.Sum(target => target.ConnectErrors));
@@ -85,8 +85,8 @@ internal sealed class HaproxyRows(TimeProvider clock)
             (long)Math.Ceiling(active.Sum(target => target.GetEffectiveWeight(clock, clock.GetTimestamp())))
         );
         row["uweight"] = Number((long)Math.Ceiling(active.Sum(target => target.ConfiguredWeight)));
-        row["act"] = Number(available.Count(target => !target.Entry.Backup));
-        row["bck"] = Number(available.Count(target => target.Entry.Backup));
+        row["act"] = Number(available.Count(target => !target.Entry.IsBackup));
+        row["bck"] = Number(available.Count(target => target.Entry.IsBackup));
         row["chkdown"] = Number(set.Uptime.DownCount);
         row["lastchg"] = Seconds(set.Uptime.TimeSinceChange);
         row["downtime"] = Seconds(set.Uptime.Downtime);
@@ -99,35 +99,35 @@ internal sealed class HaproxyRows(TimeProvider clock)
         row["stot"] = Number(Volatile.Read(ref counters.SessionsStarted));
         row["rate"] = Number(counters.SessionRate.PerSecond);
         row["rate_max"] = Number(counters.SessionRate.Peak);
-        Add(row, counters.Outcomes);
+        AddSessionCounters(row, counters.Outcomes);
         return row;
     }
 
     internal Dictionary<string, string> Server(TargetSet set, TargetState target, bool isFrontendTarget)
     {
         var (received, sent) = target.Traffic;
-        var row = Row(set.Name, target.Name, "2", s_zeroServerColumns);
+        var row = CreateRow(set.Name, target.Name, "2", s_zeroServerColumns);
         row["qcur"] = row["qmax"] = "0";
         row["scur"] = Number(target.ActiveCount);
-        row["smax"] = Number(target.Peak);
+        row["smax"] = Number(target.PeakConnections);
         row["slim"] = target.MaxConn > 0 ? Number(target.MaxConn) : "";
         row["stot"] = row["lbtot"] = row["connect"] = Number(target.ChosenCount);
         row["bin"] = Number(received);
         row["bout"] = Number(sent);
         row["econ"] = Number(target.ConnectErrors);
-        row["status"] = Status(target);
+        row["status"] = FormatStatus(target);
         row["weight"] = Number((long)Math.Ceiling(target.GetEffectiveWeight(clock, clock.GetTimestamp())));
         row["uweight"] = Number((long)Math.Ceiling(target.ConfiguredWeight));
-        row["act"] = target.Entry.Backup ? "0" : "1";
-        row["bck"] = target.Entry.Backup ? "1" : "0";
+        row["act"] = target.Entry.IsBackup ? "0" : "1";
+        row["bck"] = target.Entry.IsBackup ? "1" : "0";
         row["lastchg"] = Seconds(target.Uptime.TimeSinceChange);
-        row["throttle"] = Throttle(target);
-        row["rate"] = Number(target.Rate.PerSecond);
-        row["rate_max"] = Number(target.Rate.Peak);
+        row["throttle"] = FormatThrottle(target);
+        row["rate"] = Number(target.ConnectionRate.PerSecond);
+        row["rate_max"] = Number(target.ConnectionRate.Peak);
         row["lastsess"] = target.TimeSinceChosen is { } since ? Seconds(since) : "-1";
         row["addr"] = target.EndPoint?.ToString() ?? "";
         if (isFrontendTarget)
-            Add(row, target.Outcomes);
+            AddSessionCounters(row, target.Outcomes);
         HaproxyCheckColumns.Add(row, target);
         return row;
     }
@@ -138,8 +138,8 @@ internal sealed class HaproxyRows(TimeProvider clock)
     /// </summary>
     private static IEnumerable<TargetState> GetActive(List<TargetState> available, bool allBackups)
     {
-        var backups = available.Where(target => target.Entry.Backup);
-        return backups.Count() < available.Count ? available.Where(target => !target.Entry.Backup)
+        var backups = available.Where(target => target.Entry.IsBackup);
+        return backups.Count() < available.Count ? available.Where(target => !target.Entry.IsBackup)
             : allBackups ? backups
             : backups.Take(1);
     }
@@ -148,7 +148,7 @@ internal sealed class HaproxyRows(TimeProvider clock)
     /// Adds the results of sessions. Times are for those that had a server. HAProxy has no response time in TCP mode
     /// either.
     /// </summary>
-    private static void Add(Dictionary<string, string> row, ProxyCounters proxyCounters)
+    private static void AddSessionCounters(Dictionary<string, string> row, ProxyCounters proxyCounters)
     {
         row["econ"] = Number(Volatile.Read(ref proxyCounters.Rejected));
         row["eresp"] = Number(Volatile.Read(ref proxyCounters.ResponseErrors));
@@ -158,7 +158,11 @@ internal sealed class HaproxyRows(TimeProvider clock)
         row["srv_abrt"] = Number(Volatile.Read(ref proxyCounters.ServerAborts));
         foreach (
             var (name, time) in (ReadOnlySpan<(string, SlidingAverage)>)
-                [("qtime", proxyCounters.Queue), ("ctime", proxyCounters.Connect), ("ttime", proxyCounters.Total)]
+                [
+                    ("qtime", proxyCounters.QueueTime),
+                    ("ctime", proxyCounters.ConnectTime),
+                    ("ttime", proxyCounters.TotalTime),
+                ]
         )
         {
             row[name] = Number(time.AverageMilliseconds);
@@ -166,26 +170,26 @@ internal sealed class HaproxyRows(TimeProvider clock)
         }
     }
 
-    /// <summary>The percentage of its weight that a server has during its slow start; empty if it has all.</summary>
-    private string Throttle(TargetState target)
+    /// <summary>The percentage of its weight that a server has during its slow start; empty at full weight.</summary>
+    private string FormatThrottle(TargetState target)
     {
         var (weight, fullWeight) = (target.GetEffectiveWeight(clock, clock.GetTimestamp()), target.ConfiguredWeight);
         return weight < fullWeight ? Number((long)(100 * weight / fullWeight)) : "";
     }
 
     /// <summary>The state in HAProxy's words, without dcp's additions.</summary>
-    private static string Status(TargetState target) =>
+    private static string FormatStatus(TargetState target) =>
         target switch
         {
             { EffectiveAdmin: AdminState.Maint } => "MAINT",
-            { Agent.IsUp: false } => "DOWN (agent)",
+            { AgentReport.IsUp: false } => "DOWN (agent)",
             { UnreachableReason: not null, IsHealthy: true } => "DOWN",
             { Health: null } => target.EffectiveAdmin == AdminState.Drain ? "DRAIN" : "no check",
             { IsUp: true, EffectiveAdmin: AdminState.Drain } => "DRAIN",
             _ => Admin.Shows.TargetsShow.Status(target).Replace("DRAIN (", "", StringComparison.Ordinal).TrimEnd(')'),
         };
 
-    private static Dictionary<string, string> Row(
+    private static Dictionary<string, string> CreateRow(
         string proxy,
         string name,
         string type,

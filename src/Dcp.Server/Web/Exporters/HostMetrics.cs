@@ -2,7 +2,7 @@ using Dcp.Server.Pools;
 
 namespace Dcp.Server.Web.Exporters;
 
-/// <summary>Database servers whose connections are limited (max_host_connections).</summary>
+/// <summary>The metrics of database hosts that have a connection limit (max_host_connections).</summary>
 internal static class HostMetrics
 {
     internal static IEnumerable<MetricFamily> Collect(HostLimits hosts)
@@ -21,7 +21,7 @@ internal static class HostMetrics
         );
         foreach (var host in hosts.All)
         {
-            limit.Add(host.Total.Max, ("host", host.Name));
+            limit.Add(host.TotalLimit.Max, ("host", host.Name));
             foreach (var (database, connections, _) in host.UsageByDatabase)
                 used.Add(connections, ("host", host.Name), ("database", database));
         }

@@ -7,11 +7,12 @@ namespace Dcp.Server.Web.Exporters;
 
 /// <summary>
 /// The metrics of pools. OpenTelemetry's conventions for database clients call this a connection pool, named
-/// <c>database/user</c>. Metrics in these conventions have their names, and the others begin with <c>dcp</c>.
+/// <c>database/user</c>. Metrics that the conventions define use their standard names, and the others begin with
+/// <c>dcp</c>.
 /// </summary>
 internal static class PoolMetrics
 {
-    private static readonly Metric<PoolSample>[] s_all =
+    private static readonly Metric<PoolSample>[] s_metrics =
     [
         new(
             "db.client.connection.count",
@@ -88,7 +89,7 @@ internal static class PoolMetrics
             "{statement}",
             Counter,
             "Statement retries after SQLSTATE 40001 (retry_serialization).",
-            p => p.Sum.Retries
+            p => p.Sum.StatementRetries
         ),
         new("dcp.pool.serialization.recovered", "{statement}", Counter, "Statements that succeeded on retry.", p =>
             p.Sum.RetriesSucceeded
@@ -151,8 +152,8 @@ internal static class PoolMetrics
             "Notifications delivered to clients from the shared LISTEN connection.",
             p => p.Sum.Notifications
         ),
-        new("dcp.pool.received", "By", Counter, "Bytes from clients to servers.", p => p.Sum.Received),
-        new("dcp.pool.sent", "By", Counter, "Bytes from servers to clients.", p => p.Sum.Sent),
+        new("dcp.pool.received", "By", Counter, "Bytes from clients to servers.", p => p.Sum.BytesReceived),
+        new("dcp.pool.sent", "By", Counter, "Bytes from servers to clients.", p => p.Sum.BytesSent),
         new(
             "dcp.pool.listen.channels",
             "{channel}",
@@ -165,35 +166,35 @@ internal static class PoolMetrics
             "s",
             Histogram,
             "Client login time, from connecting to ReadyForQuery.",
-            Of(LatencyKind.Login)
+            LatencyPoints(LatencyKind.Login)
         ),
         new(
             "db.client.connection.wait_time",
             "s",
             Histogram,
             "Wait time for a server connection; 0 if one was idle.",
-            Of(LatencyKind.Wait)
+            LatencyPoints(LatencyKind.Wait)
         ),
         new(
             "db.client.operation.duration",
             "s",
             Histogram,
             "Query time on the server, until the response ends.",
-            Of(LatencyKind.Server)
+            LatencyPoints(LatencyKind.Server)
         ),
         new(
             "dcp.transaction.duration",
             "s",
             Histogram,
             "Transaction time as seen by clients, including wait time.",
-            Of(LatencyKind.Total)
+            LatencyPoints(LatencyKind.Total)
         ),
         new(
             "db.client.connection.create_time",
             "s",
             Histogram,
             "Time to open a server connection, including encryption and login.",
-            Of(LatencyKind.ServerLogin)
+            LatencyPoints(LatencyKind.ServerLogin)
         ),
     ];
 
@@ -202,11 +203,11 @@ internal static class PoolMetrics
         (PoolSample, (string, string)[])[] pools =
         [
             .. from pool in control.Host.Pools.All
-            let now = pool.Snapshot()
-            let wait = now.OldestWaitSince is { } since ? clock.GetElapsedTime(since).TotalSeconds : 0
+            let snapshot = pool.Snapshot()
+            let wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since).TotalSeconds : 0
             let isPaused = pool.Database.IsPaused || control.Host.Pools.IsAllPaused
             select (
-                new PoolSample(pool, now, Counters.Sum(pool.CountersByReactor), Math.Max(0, wait), isPaused),
+                new PoolSample(pool, snapshot, Counters.Sum(pool.CountersByReactor), Math.Max(0, wait), isPaused),
                 new[]
                 {
                     ("db.client.connection.pool.name", $"{pool.Database.Name}/{pool.User.Name}"),
@@ -214,10 +215,10 @@ internal static class PoolMetrics
                 }
             ),
         ];
-        return s_all.Select(metric => metric.Collect(pools));
+        return s_metrics.Select(metric => metric.Collect(pools));
     }
 
-    /// <summary>Several points of each pool, which a label tells apart.</summary>
+    /// <summary>Adds several points per pool, distinguished by a label.</summary>
     private static Action<MetricFamily, PoolSample, (string, string)[]> ByLabel(
         string label,
         Func<PoolSample, (string Value, double Count)[]> getValues
@@ -228,7 +229,7 @@ internal static class PoolMetrics
                 family.Add(count, [.. labels, (label, value)]);
         };
 
-    private static Action<MetricFamily, PoolSample, (string, string)[]> Of(LatencyKind kind) =>
+    private static Action<MetricFamily, PoolSample, (string, string)[]> LatencyPoints(LatencyKind kind) =>
         (family, pool, labels) => family.Points.Add(new MetricPoint(labels, 0, pool.Pool.GetLatencies(kind)));
 
     private sealed record PoolSample(Pool Pool, PoolSnapshot Snapshot, Counters Sum, double MaxWait, bool IsPaused);

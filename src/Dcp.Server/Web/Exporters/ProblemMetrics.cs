@@ -7,16 +7,21 @@ internal static class ProblemMetrics
 {
     internal static IEnumerable<MetricFamily> Collect(Problems problems)
     {
-        MetricFamily now = new(
+        MetricFamily activeProblems = new(
             "dcp.problem.count",
             "{problem}",
             MetricType.UpDownCounter,
             "Current problems, as listed by SHOW PROBLEMS."
         );
         foreach (var kind in Enum.GetValues<ProblemKind>())
-            now.Add(problems.GetActiveCount(kind), ("kind", kind.ToLabel()));
-        MetricFamily lost = new("dcp.log.lost", "{line}", MetricType.Counter, "Log lines that could not be written.");
-        lost.Add(problems.GetTotalCount(ProblemKind.Log));
-        return [now, lost];
+            activeProblems.Add(problems.GetActiveCount(kind), ("kind", kind.ToLabel()));
+        MetricFamily lostLines = new(
+            "dcp.log.lost",
+            "{line}",
+            MetricType.Counter,
+            "Log lines that could not be written."
+        );
+        lostLines.Add(problems.GetTotalCount(ProblemKind.Log));
+        return [activeProblems, lostLines];
     }
 }

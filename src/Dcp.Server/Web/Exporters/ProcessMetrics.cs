@@ -71,7 +71,7 @@ internal static class ProcessMetrics
                 "1 while /ready reports ready.",
                 control.IsShuttingDown || host.NotReadyReason is not null ? 0 : 1
             ),
-            CollectCloses(host.Log.Closes),
+            CollectCloses(host.Log.CloseCounts),
         ];
     }
 

@@ -22,11 +22,11 @@ internal sealed class PrometheusEndpoint(IPoolerControl control, TimeProvider cl
                 PrometheusProtobuf.ContentType,
                 PrometheusProtobuf.Write(families)
             );
-        var openMetrics = accept.Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase);
+        var isOpenMetrics = accept.Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase);
         return HttpReply.WriteBytesAsync(
             context,
-            openMetrics ? PrometheusExposition.OpenMetricsType : PrometheusExposition.TextType,
-            PrometheusExposition.Write(families, openMetrics)
+            isOpenMetrics ? PrometheusExposition.OpenMetricsContentType : PrometheusExposition.TextContentType,
+            PrometheusExposition.Write(families, isOpenMetrics)
         );
     }
 }

@@ -10,14 +10,14 @@ namespace Dcp.Server.Web.Exporters;
 /// </summary>
 internal static class PrometheusExposition
 {
-    internal const string TextType = "text/plain; version=0.0.4; charset=utf-8";
-    internal const string OpenMetricsType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+    internal const string TextContentType = "text/plain; version=0.0.4; charset=utf-8";
+    internal const string OpenMetricsContentType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
     /// <summary>The buckets in the text: 2^-14 s (61 µs) to 2^6 s.</summary>
     private const int FirstPower = -14;
     private const int LastPower = 6;
 
-    /// <summary>The written bounds, as numbers of <see cref="LatencyBuckets"/>.</summary>
+    /// <summary>The bounds that are written, as indexes into <see cref="LatencyBuckets"/>.</summary>
     internal static IEnumerable<int> Bounds { get; } =
     [
         .. Enumerable
@@ -25,25 +25,25 @@ internal static class PrometheusExposition
             .Select(power => (power - LatencyBuckets.MinExponent) * LatencyBuckets.PerDoubling),
     ];
 
-    internal static byte[] Write(IEnumerable<MetricFamily> families, bool openMetrics)
+    internal static byte[] Write(IEnumerable<MetricFamily> families, bool isOpenMetrics)
     {
         StringBuilder text = new(16 * 1024);
         foreach (var family in families)
         {
             if (family.Points.Count == 0)
                 continue;
-            var name = openMetrics ? family.BaseName : family.PrometheusName;
+            var name = isOpenMetrics ? family.BaseName : family.PrometheusName;
             text.Append(
                 CultureInfo.InvariantCulture,
                 $"# HELP {name} {family.Help}\n# TYPE {name} {GetTypeName(family.Type)}\n"
             );
-            if (openMetrics && family.PrometheusUnit.Length > 0)
+            if (isOpenMetrics && family.PrometheusUnit.Length > 0)
                 text.Append(CultureInfo.InvariantCulture, $"# UNIT {name} {family.PrometheusUnit}\n");
             foreach (var point in family.Points)
                 Write(text, family, point);
         }
 
-        if (openMetrics)
+        if (isOpenMetrics)
             text.Append("# EOF\n");
         return Encoding.UTF8.GetBytes(text.ToString());
     }
@@ -75,7 +75,7 @@ internal static class PrometheusExposition
             WriteLine(
                 text,
                 $"{family.BaseName}_bucket",
-                $"{labelPrefix}le=\"{LatencyBuckets.Seconds(bound)}\"",
+                $"{labelPrefix}le=\"{LatencyBuckets.BoundSeconds(bound)}\"",
                 histogram.CountUpTo(bound)
             );
         WriteLine(text, $"{family.BaseName}_bucket", $"{labelPrefix}le=\"+Inf\"", histogram.Count);

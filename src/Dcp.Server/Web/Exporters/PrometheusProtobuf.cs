@@ -18,7 +18,7 @@ internal static class PrometheusProtobuf
 
     internal static byte[] Write(IEnumerable<MetricFamily> families)
     {
-        ProtobufWriter all = new();
+        ProtobufWriter output = new();
         foreach (var family in families.Where(family => family.Points.Count > 0))
         {
             ProtobufWriter message = new();
@@ -37,10 +37,10 @@ internal static class PrometheusProtobuf
                 message.WriteMessage(4, EncodeMetric(family, point));
             if (family.PrometheusUnit.Length > 0)
                 message.WriteString(5, family.PrometheusUnit);
-            all.WriteDelimited(message);
+            output.WriteDelimited(message);
         }
 
-        return all.Written.ToArray();
+        return output.Written.ToArray();
     }
 
     private static ProtobufWriter EncodeMetric(MetricFamily family, MetricPoint point)
@@ -75,14 +75,14 @@ internal static class PrometheusProtobuf
         {
             ProtobufWriter bucket = new();
             bucket.WriteUInt64(1, (ulong)stats.CountUpTo(bound));
-            bucket.WriteDouble(2, LatencyBuckets.Seconds(bound));
+            bucket.WriteDouble(2, LatencyBuckets.BoundSeconds(bound));
             histogram.WriteMessage(3, bucket);
         }
 
         histogram.WriteSInt64(5, LatencyBuckets.Schema);
 
         // Bucket 0 has all values up to the lowest bound, which Prometheus calls the zero bucket.
-        histogram.WriteDouble(6, LatencyBuckets.Seconds(0));
+        histogram.WriteDouble(6, LatencyBuckets.BoundSeconds(0));
         histogram.WriteUInt64(7, (ulong)stats.Counts[0]);
         WriteSpans(histogram, stats);
         return histogram;
@@ -95,8 +95,8 @@ internal static class PrometheusProtobuf
     {
         const int firstIndex = LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling;
         List<long> deltas = [];
-        long before = 0;
-        var last = 0;
+        long previousCount = 0;
+        var previousEnd = 0;
         var isFirst = true;
         for (var i = 1; i < stats.Counts.Count; )
         {
@@ -109,15 +109,15 @@ internal static class PrometheusProtobuf
             var start = i;
             for (; i < stats.Counts.Count && stats.Counts[i] > 0; i++)
             {
-                deltas.Add(stats.Counts[i] - before);
-                before = stats.Counts[i];
+                deltas.Add(stats.Counts[i] - previousCount);
+                previousCount = stats.Counts[i];
             }
 
             ProtobufWriter span = new();
-            span.WriteSInt64(1, isFirst ? firstIndex + start : start - last);
+            span.WriteSInt64(1, isFirst ? firstIndex + start : start - previousEnd);
             span.WriteUInt64(2, (ulong)(i - start));
             histogram.WriteMessage(12, span);
-            last = i;
+            previousEnd = i;
             isFirst = false;
         }
 

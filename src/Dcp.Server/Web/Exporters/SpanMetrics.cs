@@ -7,14 +7,14 @@ internal static class SpanMetrics
 {
     internal static IEnumerable<MetricFamily> Collect(SpanQueue spans)
     {
-        MetricFamily sent = new(
+        MetricFamily family = new(
             "dcp.statement.spans",
             "{span}",
             MetricType.Counter,
             "Statement spans sent to otlp_traces_endpoint or dropped."
         );
-        sent.Add(spans.SentCount, ("result", "sent"));
-        sent.Add(spans.DroppedCount, ("result", "lost"));
-        return [sent];
+        family.Add(spans.SentCount, ("result", "sent"));
+        family.Add(spans.DroppedCount, ("result", "lost"));
+        return [family];
     }
 }

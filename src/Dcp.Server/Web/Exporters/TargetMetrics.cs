@@ -15,7 +15,7 @@ internal static class TargetMetrics
         new("dcp.frontend.queue.length", "{connection}", Gauge, "Clients waiting for a backend server.", f =>
             f.Waiting
         ),
-        new("dcp.frontend.sessions", "{connection}", Counter, "Total client connections.", f => f.Total),
+        new("dcp.frontend.sessions", "{connection}", Counter, "Total client connections.", f => f.TotalConnections),
         new("dcp.frontend.received", "By", Counter, "Bytes from clients.", f => f.BytesReceived),
         new("dcp.frontend.sent", "By", Counter, "Bytes to clients.", f => f.BytesSent),
         new("dcp.frontend.denied", "{connection}", Counter, "Rejected clients.", f => f.Denied),
@@ -45,7 +45,7 @@ internal static class TargetMetrics
             t.Member.Health?.Report.DownCount
         ),
         new("dcp.target.check.duration", "s", Gauge, "Duration of the last health check.", t =>
-            t.Member.Health?.Report.Last?.Duration.TotalSeconds
+            t.Member.Health?.Report.LastResult?.Duration.TotalSeconds
         ),
         new("dcp.target.lag", "s", Gauge, "Replication lag of the standby, if measured.", t =>
             t.Member.Lag.Status.Lag?.TotalSeconds
@@ -57,19 +57,19 @@ internal static class TargetMetrics
         (FrontendSnapshot, (string, string)[])[] frontends =
         [
             .. from frontend in control.Frontends.All
-            let now = frontend.Snapshot()
-            select (now, new[] { ("frontend", now.Config.Name) }),
+            let snapshot = frontend.Snapshot()
+            select (snapshot, new[] { ("frontend", snapshot.Config.Name) }),
         ];
         ((TargetState, TimeProvider), (string, string)[])[] targets =
         [
-            .. from one in TargetSets.All(control)
-            from member in one.TrySet.Members
+            .. from owner in TargetSets.All(control)
+            from member in owner.Set.Members
             select (
                 (member, clock),
                 new[]
                 {
-                    ("kind", one.Kind),
-                    ("owner", one.TrySet.Name),
+                    ("kind", owner.Kind),
+                    ("owner", owner.Set.Name),
                     ("target", member.Name),
                     ("address", member.EndPoint?.ToString() ?? ""),
                 }

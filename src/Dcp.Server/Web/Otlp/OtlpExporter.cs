@@ -18,7 +18,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     private static readonly TimeSpan s_spanInterval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
-    private CancellationTokenSource? _stop;
+    private CancellationTokenSource? _stopSource;
     private MetricsConfig? _config;
     private Task _loop = Task.CompletedTask;
 
@@ -30,17 +30,17 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
             if (Equals(config, _config))
                 return;
             _config = config;
-            _stop?.Cancel();
-            _stop = null;
+            _stopSource?.Cancel();
+            _stopSource = null;
             if (config is null)
                 return;
-            _stop = new CancellationTokenSource();
-            var (before, stop) = (_loop, _stop.Token);
+            _stopSource = new CancellationTokenSource();
+            var (previousLoop, stop) = (_loop, _stopSource.Token);
             _loop = control.Host.Log.WatchAsync(
                 Task.Run(
                     async () =>
                     {
-                        await before.ConfigureAwait(false);
+                        await previousLoop.ConfigureAwait(false);
                         await Task.WhenAll(SendMetricsAsync(config, stop), SendSpansAsync(config, stop))
                             .ConfigureAwait(false);
                     },
@@ -56,7 +56,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
         Task loop;
         lock (_lock)
         {
-            _stop?.Cancel();
+            _stopSource?.Cancel();
             loop = _loop;
         }
 
@@ -137,13 +137,13 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
         {
             var body = OtlpSpans.Write(batch, control.Host.Registry.Config, resource, control.Version);
             result = await sender.SendAsync(body, timeout, cancellation).ConfigureAwait(false);
-            return result.Rejected is not null;
+            return result.RejectedCount is not null;
         }
         finally
         {
             if (result is not { IsRetryable: true })
             {
-                var lost = (int)Math.Min(result?.Rejected ?? ulong.MaxValue, (ulong)batch.Count);
+                var lost = (int)Math.Min(result?.RejectedCount ?? ulong.MaxValue, (ulong)batch.Count);
                 queue.RecordOutcome(lost, isSent: false);
                 queue.RecordOutcome(batch.Count - lost, isSent: true);
                 batch.Clear();

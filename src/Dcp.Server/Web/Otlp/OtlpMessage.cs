@@ -53,8 +53,9 @@ internal static class OtlpMessage
     internal static ProtobufWriter KeyValue(string name, double value) =>
         KeyValue(name, any => any.WriteDouble(4, value));
 
-    /// <summary>Since the epoch.</summary>
-    internal static ulong Nanoseconds(DateTimeOffset time) => (ulong)(time - DateTimeOffset.UnixEpoch).Ticks * 100;
+    /// <summary>Nanoseconds since the Unix epoch.</summary>
+    internal static ulong ToUnixNanoseconds(DateTimeOffset time) =>
+        (ulong)(time - DateTimeOffset.UnixEpoch).Ticks * 100;
 
     private static ProtobufWriter KeyValue(string name, Action<ProtobufWriter> write)
     {

@@ -15,7 +15,7 @@ internal static class OtlpMetrics
     /// The conventions require this attribute for each duration. All databases behind a pool use PostgreSQL's protocol,
     /// whatever their product.
     /// </summary>
-    private static readonly (string, string)[] s_system = [("db.system.name", "postgresql")];
+    private static readonly (string, string)[] s_systemAttribute = [("db.system.name", "postgresql")];
 
     /// <param name="resource">The description of the process.</param>
     /// <param name="started">The time at which counting began.</param>
@@ -27,7 +27,7 @@ internal static class OtlpMetrics
         DateTimeOffset now
     )
     {
-        TimeRange range = new(OtlpMessage.Nanoseconds(started), OtlpMessage.Nanoseconds(now));
+        TimeRange range = new(OtlpMessage.ToUnixNanoseconds(started), OtlpMessage.ToUnixNanoseconds(now));
         return OtlpMessage.Write(
             families.Where(family => family.Points.Count > 0).Select(family => Metric(family, range)),
             resource,
@@ -92,7 +92,7 @@ internal static class OtlpMetrics
         ProtobufWriter histogram = new();
         foreach (
             var (name, value) in family.Name == "db.client.operation.duration"
-                ? [.. point.Labels, .. s_system]
+                ? [.. point.Labels, .. s_systemAttribute]
                 : point.Labels
         )
             histogram.WriteMessage(1, OtlpMessage.KeyValue(name, value));
@@ -109,7 +109,7 @@ internal static class OtlpMetrics
             last--;
         if (stats.Counts[last] > 0)
         {
-            // Bucket i is above bound i-1, which is base^(First * PerDoubling + i - 1).
+            // Bucket i is above bound i-1, which is base^(MinExponent * PerDoubling + i - 1).
             ProtobufWriter buckets = new();
             buckets.WriteSInt64(1, (LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling) + first - 1);
             buckets.WritePackedUnsigned(
@@ -119,7 +119,7 @@ internal static class OtlpMetrics
             histogram.WriteMessage(8, buckets);
         }
 
-        histogram.WriteDouble(14, LatencyBuckets.Seconds(0));
+        histogram.WriteDouble(14, LatencyBuckets.BoundSeconds(0));
         return histogram;
     }
 

@@ -3,8 +3,8 @@ using System.Text;
 namespace Dcp.Server.Web.Otlp;
 
 /// <summary>
-/// Reads a receiver's answer after it has accepted a message: either nothing, or the number of refused points or spans
-/// with the reason (ExportMetricsServiceResponse and ExportTraceServiceResponse, partial_success).
+/// Reads a receiver's response after it has accepted a message: either nothing, or the number of refused points or
+/// spans with the reason (ExportMetricsServiceResponse and ExportTraceServiceResponse, partial_success).
 /// </summary>
 internal static class OtlpResponse
 {
@@ -25,21 +25,23 @@ internal static class OtlpResponse
         return Read(bytes.AsSpan(0, length), itemName);
     }
 
-    /// <summary>An invalid answer is no problem, because the receiver has accepted the message anyway.</summary>
+    /// <summary>
+    /// Parses the body. An invalid one counts as success, because the receiver has accepted the message.
+    /// </summary>
     internal static OtlpResult Read(ReadOnlySpan<byte> response, string itemName)
     {
         ulong rejected = 0;
         var text = "";
-        if (!TryFindField(response, 1, out var partial, out _))
-            return new OtlpResult(Problem: null) { Rejected = 0 };
-        if (TryFindField(partial, 1, out _, out var count))
+        if (!TryFindField(response, 1, out var partialSuccess, out _))
+            return new OtlpResult(Problem: null) { RejectedCount = 0 };
+        if (TryFindField(partialSuccess, 1, out _, out var count))
             rejected = count;
-        if (TryFindField(partial, 2, out var message, out _))
+        if (TryFindField(partialSuccess, 2, out var message, out _))
             text = Encoding.UTF8.GetString(message);
         if (text.Length > MaxShownLength)
             text = text[..MaxShownLength];
         var problem = $"{rejected} of the {itemName} were rejected{(text.Length > 0 ? $": {text}" : "")}";
-        return new OtlpResult(rejected == 0 ? null : problem) { Rejected = rejected };
+        return new OtlpResult(rejected == 0 ? null : problem) { RejectedCount = rejected };
     }
 
     /// <summary>Finds the first field with this number in a message.</summary>

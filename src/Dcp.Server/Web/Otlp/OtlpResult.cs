@@ -5,7 +5,7 @@ namespace Dcp.Server.Web.Otlp;
 internal sealed record OtlpResult(string? Problem)
 {
     /// <summary>Number of rejected points or spans of an accepted message; null if it was not accepted.</summary>
-    internal ulong? Rejected { get; init; }
+    internal ulong? RejectedCount { get; init; }
 
     /// <summary>The receiver is overloaded or restarting, and may accept the same message later.</summary>
     internal bool IsRetryable { get; init; }

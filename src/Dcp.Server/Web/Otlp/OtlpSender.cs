@@ -6,7 +6,7 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Web.Otlp;
 
 /// <summary>
-/// Sends messages to a receiver of OTLP over HTTP. If it is down for an hour, the log has only two lines about it. For
+/// Sends messages to a receiver of OTLP over HTTP. An outage is logged only when it begins and when it ends. For
 /// one task at a time.
 /// </summary>
 /// <param name="itemName">The content of the messages: <c>metrics</c> or <c>spans</c>.</param>
@@ -37,9 +37,9 @@ internal sealed class OtlpSender(
         Timeout = Timeout.InfiniteTimeSpan,
     };
 
-    private string? _problem;
+    private string? _lastProblem;
 
-    /// <summary>Least time between the last message and the next one.</summary>
+    /// <summary>Minimum time between the last message and the next one.</summary>
     private TimeSpan _pause;
 
     /// <summary>The pause after the next retryable failure without Retry-After.</summary>
@@ -64,7 +64,7 @@ internal sealed class OtlpSender(
         }
         catch (OperationCanceledException)
         {
-            if (_problem is null)
+            if (_lastProblem is null)
                 await send(
                         config.OtlpTimeout < s_shutdownTimeout ? config.OtlpTimeout : s_shutdownTimeout,
                         CancellationToken.None
@@ -87,12 +87,12 @@ internal sealed class OtlpSender(
             _backoff = TimeSpan.Zero;
         }
 
-        var next = _pause > interval ? _pause : interval;
-        if (result.Problem is not null && _problem is null)
-            log.Warn($"otlp: {endpoint}: {result.Problem}; retrying in {next.TotalSeconds:0.###} s");
-        else if (result.Problem is null && _problem is not null)
+        var retryDelay = _pause > interval ? _pause : interval;
+        if (result.Problem is not null && _lastProblem is null)
+            log.Warn($"otlp: {endpoint}: {result.Problem}; retrying in {retryDelay.TotalSeconds:0.###} s");
+        else if (result.Problem is null && _lastProblem is not null)
             log.Note($"otlp: {endpoint} is accepting {itemName} again");
-        _problem = result.Problem;
+        _lastProblem = result.Problem;
         return result;
     }
 
@@ -118,7 +118,7 @@ internal sealed class OtlpSender(
     private async Task<OtlpResult> TrySendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
     {
         using CancellationTokenSource deadline = new(timeout, clock);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Post, endpoint) { Content = new ByteArrayContent(body) };
@@ -127,10 +127,10 @@ internal sealed class OtlpSender(
             foreach (var (name, value) in config.Headers)
                 request.Headers.TryAddWithoutValidation(name, value);
             using var response = await _http
-                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token)
+                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, linkedSource.Token)
                 .ConfigureAwait(false);
             return response.IsSuccessStatusCode
-                ? await OtlpResponse.ReadAsync(response, itemName, limit.Token).ConfigureAwait(false)
+                ? await OtlpResponse.ReadAsync(response, itemName, linkedSource.Token).ConfigureAwait(false)
                 : ReadRejection(response);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)

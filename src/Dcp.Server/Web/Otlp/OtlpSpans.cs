@@ -25,47 +25,47 @@ internal static class OtlpSpans
         string version
     ) => OtlpMessage.Write(spans.SelectMany(span => Encode(span, config)), resource, version);
 
-    /// <summary>The call, and within it the wait for a server, if there was one.</summary>
+    /// <summary>Encodes the statement's span, and a child span if it waited for a server.</summary>
     private static IEnumerable<ProtobufWriter> Encode(StatementSpan span, DcpConfig config)
     {
-        Span<byte> trace = stackalloc byte[16];
+        Span<byte> traceId = stackalloc byte[16];
         if (span.Parent.IsPresent)
-            BinaryPrimitives.WriteUInt128BigEndian(trace, span.Parent.TraceId);
+            BinaryPrimitives.WriteUInt128BigEndian(traceId, span.Parent.TraceId);
         else
-            Random.Shared.NextBytes(trace);
+            Random.Shared.NextBytes(traceId);
         var id = NewId();
         var start = span.End - span.WaitTime - span.DatabaseTime - span.SendTime;
         var title = StatementTitle.Parse(span.Fingerprint.Bytes);
-        var call = BeginSpan(
-            trace,
+        var callSpan = BeginSpan(
+            traceId,
             id,
             span.Parent.SpanId,
             title.Command.Length > 0 ? $"{title}" : "postgresql",
             KindClient
         );
-        AddTimes(call, start, span.End);
+        AddTimes(callSpan, start, span.End);
         foreach (var attribute in Attributes(span, title, config))
-            call.WriteMessage(9, attribute);
+            callSpan.WriteMessage(9, attribute);
         if (span.Error is not null)
         {
             ProtobufWriter status = new();
             status.WriteUInt64(3, StatusError);
-            call.WriteMessage(15, status);
+            callSpan.WriteMessage(15, status);
         }
 
         if (span.WaitTime <= TimeSpan.Zero)
-            return [call];
-        var wait = BeginSpan(trace, NewId(), id, "wait for a server", KindInternal);
-        AddTimes(wait, start, start + span.WaitTime);
-        return [call, wait];
+            return [callSpan];
+        var waitSpan = BeginSpan(traceId, NewId(), id, "wait for a server", KindInternal);
+        AddTimes(waitSpan, start, start + span.WaitTime);
+        return [callSpan, waitSpan];
     }
 
     private static IEnumerable<ProtobufWriter> Attributes(StatementSpan span, StatementTitle title, DcpConfig config)
     {
         yield return OtlpMessage.KeyValue("db.system.name", span.SystemName);
-        // The database's own name, as in the spans of other clients. The name of the pool has the entry's.
-        var entry = span.Owner.Database;
-        yield return OtlpMessage.KeyValue("db.namespace", config.FindDatabase(entry)?.DbName ?? entry);
+        // The real database name, as in other clients' spans. The pool name below uses the entry's name.
+        var entryName = span.Owner.Database;
+        yield return OtlpMessage.KeyValue("db.namespace", config.FindDatabase(entryName)?.DbName ?? entryName);
         yield return OtlpMessage.KeyValue("db.query.text", span.Fingerprint.Text);
         if (title.Command.Length > 0)
         {
@@ -87,16 +87,22 @@ internal static class OtlpSpans
             yield return OtlpMessage.KeyValue("db.response.status_code", error);
     }
 
-    /// <param name="parent">0 for none.</param>
-    private static ProtobufWriter BeginSpan(ReadOnlySpan<byte> trace, ulong id, ulong parent, string name, ulong kind)
+    /// <param name="parentId">0 for none.</param>
+    private static ProtobufWriter BeginSpan(
+        ReadOnlySpan<byte> traceId,
+        ulong id,
+        ulong parentId,
+        string name,
+        ulong kind
+    )
     {
         Span<byte> bytes = stackalloc byte[8];
         ProtobufWriter span = new();
-        span.WriteBytes(1, trace);
+        span.WriteBytes(1, traceId);
         BinaryPrimitives.WriteUInt64BigEndian(bytes, id);
         span.WriteBytes(2, bytes);
-        BinaryPrimitives.WriteUInt64BigEndian(bytes, parent);
-        if (parent != 0)
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, parentId);
+        if (parentId != 0)
             span.WriteBytes(4, bytes);
         span.WriteString(5, name);
         span.WriteUInt64(6, kind);
@@ -105,8 +111,8 @@ internal static class OtlpSpans
 
     private static void AddTimes(ProtobufWriter span, DateTimeOffset start, DateTimeOffset end)
     {
-        span.WriteFixed64(7, OtlpMessage.Nanoseconds(start));
-        span.WriteFixed64(8, OtlpMessage.Nanoseconds(end));
+        span.WriteFixed64(7, OtlpMessage.ToUnixNanoseconds(start));
+        span.WriteFixed64(8, OtlpMessage.ToUnixNanoseconds(end));
     }
 
     private static ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);

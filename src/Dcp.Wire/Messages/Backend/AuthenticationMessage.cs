@@ -41,11 +41,11 @@ public readonly ref struct AuthenticationMessage
                 data.IsEmpty,
             AuthenticationKind.Gss or AuthenticationKind.Sspi or AuthenticationKind.ScmCredential => data.IsEmpty,
             AuthenticationKind.Md5Password => data.Length == 4,
-            AuthenticationKind.Sasl => IsList(data),
+            AuthenticationKind.Sasl => IsMechanismList(data),
             _ => true,
         };
 
-    private static bool IsList(ReadOnlySpan<byte> data)
+    private static bool IsMechanismList(ReadOnlySpan<byte> data)
     {
         WireReader reader = new(data);
         while (reader.TryReadCString(out var name))

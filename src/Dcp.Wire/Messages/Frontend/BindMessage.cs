@@ -9,7 +9,7 @@ public readonly ref struct BindMessage
     /// <summary>Empty for the unnamed statement.</summary>
     public ReadOnlySpan<byte> Statement { get; private init; }
 
-    /// <summary>No format for text only, one for all values, or one for each.</summary>
+    /// <summary>The format codes: none if all values are text, one for all values, or one per value.</summary>
     public FormatList ParameterFormats { get; private init; }
 
     public WireValues Parameters { get; private init; }

@@ -49,9 +49,9 @@ public static partial class FrontendMessages
         ReadOnlySpan<short> resultFormats
     )
     {
-        var names = MessageWriter.GetSize(portal) + MessageWriter.GetSize(statement);
+        var namesSize = MessageWriter.GetSize(portal) + MessageWriter.GetSize(statement);
         var size = checked(
-            names + 6 + (2 * parameterFormats.Length) + ValueList.GetSize(parameters) + (2 * resultFormats.Length)
+            namesSize + 6 + (2 * parameterFormats.Length) + ValueList.GetSize(parameters) + (2 * resultFormats.Length)
         );
         MessageWriter writer = new(output, FrontendCode.Bind, size);
         writer.WriteCString(portal);

@@ -22,10 +22,10 @@ public sealed record StartupPacket
     public ReadOnlyMemory<byte> CancelKey { get; private init; }
 
     /// <summary>
-    /// The response must begin with NegotiateProtocolVersion, if <paramref name="newest"/> is the newest supported
-    /// minor version and no <c>_pq_.</c> option is supported.
+    /// The response must begin with NegotiateProtocolVersion, if <paramref name="newestVersion"/> is the newest
+    /// supported minor version and no <c>_pq_.</c> option is supported.
     /// </summary>
-    public bool NeedsNegotiation(int newest) => Version > newest || Parameters.ProtocolOptions.Count > 0;
+    public bool NeedsNegotiation(int newestVersion) => Version > newestVersion || Parameters.ProtocolOptions.Count > 0;
 
     /// <summary>Reads the part after the packet's length.</summary>
     /// <param name="packet">Null after every error except <see cref="StartupError.MissingUser"/>.</param>

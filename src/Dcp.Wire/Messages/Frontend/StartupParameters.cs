@@ -18,7 +18,7 @@ public sealed class StartupParameters : IReadOnlyList<KeyValuePair<string, strin
     public StartupParameters(IEnumerable<KeyValuePair<string, string>> parameters)
         : this(parameters.ToArray()) { }
 
-    /// <param name="list">Belongs to this object from now on.</param>
+    /// <param name="list">The parameters. The array is kept, not copied.</param>
     internal StartupParameters(KeyValuePair<string, string>[] list)
     {
         _list = list;
@@ -61,7 +61,7 @@ public sealed class StartupParameters : IReadOnlyList<KeyValuePair<string, strin
 
     public KeyValuePair<string, string> this[int index] => _list[index];
 
-    /// <summary>The name must match exactly.</summary>
+    /// <summary>The name belongs to the protocol, and is therefore case-sensitive.</summary>
     public static bool IsReserved(string name) => name is "user" or "database" or "options" or "replication";
 
     /// <summary>The name belongs to <see cref="ProtocolOptions"/>.</summary>

@@ -8,19 +8,19 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// </summary>
 internal static class FakeCancelKey
 {
-    private const int SmallIds = 1 << 11;
+    private const int SmallIdLimit = 1 << 11;
 
     /// <summary>
     /// Ids below 2^11: top bit 0, 11 bits of id, 52 random ones. Others: top bit 1, 31 bits of id, 32 random ones.
     /// </summary>
-    internal static ulong Create(int node)
+    internal static ulong Create(int nodeId)
     {
         Span<byte> bytes = stackalloc byte[sizeof(ulong)];
         RandomNumberGenerator.Fill(bytes);
         var random = BinaryPrimitives.ReadUInt64BigEndian(bytes);
-        return node < SmallIds
-            ? ((ulong)node << 52) | (random & ((1UL << 52) - 1))
-            : (1UL << 63) | ((ulong)node << 32) | (random & uint.MaxValue);
+        return nodeId < SmallIdLimit
+            ? ((ulong)nodeId << 52) | (random & ((1UL << 52) - 1))
+            : (1UL << 63) | ((ulong)nodeId << 32) | (random & uint.MaxValue);
     }
 
     internal static int GetNodeId(ulong key) => key >> 63 == 0 ? (int)(key >> 52) : (int)((key >> 32) & int.MaxValue);

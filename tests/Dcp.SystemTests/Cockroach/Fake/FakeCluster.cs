@@ -15,9 +15,9 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 internal sealed class FakeCluster : IDisposable
 {
     private const int CancelCode = 80877102;
-    private const int FirstAddress = 11;
+    private const int FirstHostOctet = 11;
 
-    private readonly ConcurrentDictionary<ulong, (FakeNode Node, FakeSession Session)> _keys = new();
+    private readonly ConcurrentDictionary<ulong, (FakeNode Node, FakeSession Session)> _sessionsByKey = new();
     private readonly List<FakeNode> _nodes = [];
 
     /// <summary>Connections to PostgreSQL whose sessions are on their way from one node to another.</summary>
@@ -28,8 +28,8 @@ internal sealed class FakeCluster : IDisposable
         DatabasePort = databasePort;
         Options = options ?? new FakeClusterOptions();
         Version = new FakeVersion(Options.Version);
-        RetryRate = Options.RetryRate;
-        for (var i = 0; i < Options.Nodes; i++)
+        RetryErrorRate = Options.RetryErrorRate;
+        for (var i = 0; i < Options.NodeCount; i++)
             AddNode();
     }
 
@@ -56,23 +56,23 @@ internal sealed class FakeCluster : IDisposable
     /// Options for a pool's entry: the nodes' addresses, and those of their health checks. Time limits are long, so
     /// that a busy test process does not make a node look dead.
     /// </summary>
-    internal string Entry =>
+    internal string EntryOptions =>
         $"host={Hosts} port={Port} flavor=cockroachdb check=http://:{HttpPort}/health?ready=1 check_timeout=30s";
 
-    /// <summary>May be changed at any time.</summary>
-    internal double RetryRate { get; set; }
+    /// <summary>The share of statements, 0 to 1, that fail with 40001. May be changed at any time.</summary>
+    internal double RetryErrorRate { get; set; }
 
     /// <summary>Cancel requests that came to another node than the one that had to carry them out.</summary>
-    internal int ForwardedCancels => Volatile.Read(ref _forwardedCancels);
+    internal int ForwardedCancelCount => Volatile.Read(ref _forwardedCancelCount);
 
-    private int _forwardedCancels;
+    private int _forwardedCancelCount;
 
-    /// <summary>A further node, which runs.</summary>
+    /// <summary>Adds a node and starts it.</summary>
     internal FakeNode AddNode()
     {
         var id = _nodes.Count + 1;
         var locality = Options.Localities[Math.Min(id, Options.Localities.Count) - 1];
-        FakeNode node = new(this, id, new IPAddress([127, 0, 0, (byte)(FirstAddress + _nodes.Count)]), locality);
+        FakeNode node = new(this, id, new IPAddress([127, 0, 0, (byte)(FirstHostOctet + _nodes.Count)]), locality);
         node.Start();
         _nodes.Add(node);
         return node;
@@ -86,10 +86,10 @@ internal sealed class FakeCluster : IDisposable
             migration.Task.Result.Dispose();
     }
 
-    /// <summary>The session behind this connection has been given away under a name.</summary>
+    /// <summary>Offers this connection's session for migration, under a name.</summary>
     internal void ExportSession(string name, Socket server) => GetMigration(name).TrySetResult(server);
 
-    /// <summary>The session of this name arrives; it may still be leaving.</summary>
+    /// <summary>Takes over the named session, waiting until its old node has exported it.</summary>
     internal async Task<Socket> ImportSessionAsync(string name)
     {
         var server = await GetMigration(name).Task;
@@ -106,11 +106,11 @@ internal sealed class FakeCluster : IDisposable
     {
         ulong key;
         do key = FakeCancelKey.Create(node.Id);
-        while (!_keys.TryAdd(key, (node, session)));
+        while (!_sessionsByKey.TryAdd(key, (node, session)));
         return key;
     }
 
-    internal void Unregister(FakeSession session) => _keys.TryRemove(session.Key, out _);
+    internal void Unregister(FakeSession session) => _sessionsByKey.TryRemove(session.CancelKey, out _);
 
     /// <summary>Any node passes a request on to the one whose id is in the key.</summary>
     internal async Task CancelAsync(FakeNode receiver, ulong key)
@@ -119,17 +119,17 @@ internal sealed class FakeCluster : IDisposable
         if (
             owner is null
             || owner.Phase == FakeNodePhase.Down
-            || !_keys.TryGetValue(key, out (FakeNode, FakeSession Session) found)
+            || !_sessionsByKey.TryGetValue(key, out (FakeNode, FakeSession Session) found)
         )
             return;
         if (!ReferenceEquals(owner, receiver))
-            Interlocked.Increment(ref _forwardedCancels);
-        var body = new byte[4 + found.Session.ServerKey.Length];
+            Interlocked.Increment(ref _forwardedCancelCount);
+        var body = new byte[4 + found.Session.ServerCancelKey.Length];
         BinaryPrimitives.WriteInt32BigEndian(body, CancelCode);
-        found.Session.ServerKey.CopyTo(body, 4);
+        found.Session.ServerCancelKey.CopyTo(body, 4);
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, DatabasePort);
-        await socket.SendAsync(FakeMessages.Packet(body), SocketFlags.None);
+        await socket.SendAsync(FakeMessages.CreatePacket(body), SocketFlags.None);
         await socket.ReceiveAsync(new byte[1], SocketFlags.None);
     }
 }

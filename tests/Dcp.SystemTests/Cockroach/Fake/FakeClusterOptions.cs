@@ -3,9 +3,11 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// <summary>Version and behavior of the fake.</summary>
 public sealed record FakeClusterOptions
 {
-    public int Nodes { get; init; } = 3;
+    public int NodeCount { get; init; } = 3;
 
-    /// <summary>As <c>build.tag</c> has it; what depends on it is in <see cref="FakeVersion"/>.</summary>
+    /// <summary>
+    /// The version, in the format of <c>build.tag</c>. For its effects, see <see cref="FakeVersion"/>.
+    /// </summary>
     public string Version { get; init; } = "v25.4.2";
 
     /// <summary>The HTTP port has TLS, as that of every cluster that was not started with --insecure.</summary>
@@ -22,11 +24,11 @@ public sealed record FakeClusterOptions
     /// </summary>
     public TimeSpan TransactionsTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The age of what follower_read_timestamp() names, which depends on cluster settings.</summary>
-    public TimeSpan FollowerAge { get; init; } = TimeSpan.FromSeconds(4.8);
+    /// <summary>The age of follower_read_timestamp(), which depends on cluster settings.</summary>
+    public TimeSpan FollowerReadAge { get; init; } = TimeSpan.FromSeconds(4.8);
 
     /// <summary>The part of statements, 0 to 1, that fail with 40001 instead of being run.</summary>
-    public double RetryRate { get; init; }
+    public double RetryErrorRate { get; init; }
 
     /// <summary>
     /// DISCARD ALL fails, as under default_transaction_use_follower_reads (cockroachdb/cockroach#124150). RESET ALL
@@ -40,6 +42,6 @@ public sealed record FakeClusterOptions
     /// </summary>
     public IReadOnlyDictionary<string, string> Tenants { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Of each node, in order; the last one of the list counts for all that follow.</summary>
+    /// <summary>The locality of each node, in order. The last one also applies to all further nodes.</summary>
     public IReadOnlyList<string> Localities { get; init; } = ["region=eu-west1,zone=a"];
 }

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Dcp.SystemTests.Cockroach.Fake;
 
-/// <summary>Cuts what comes in on a socket into messages. One reader.</summary>
+/// <summary>Splits a socket's input into messages. Not thread-safe.</summary>
 internal sealed class FakeFrameReader(Socket socket)
 {
     private const int HeaderLength = 5;
@@ -12,7 +12,7 @@ internal sealed class FakeFrameReader(Socket socket)
     private int _start;
     private int _end;
 
-    /// <summary>Waits for more. False: the other side has ended.</summary>
+    /// <summary>Receives more input. Returns false if the peer has closed the connection.</summary>
     internal async Task<bool> ReceiveAsync(CancellationToken stop = default)
     {
         if (_start > 0)
@@ -28,7 +28,7 @@ internal sealed class FakeFrameReader(Socket socket)
         return count > 0;
     }
 
-    /// <summary>The next whole message with its header; it holds until the next <see cref="ReceiveAsync"/>.</summary>
+    /// <summary>The next whole message with its header; valid until the next <see cref="ReceiveAsync"/>.</summary>
     internal bool TryNext(out char type, out Memory<byte> message)
     {
         (type, message) = ('\0', default);
@@ -44,7 +44,7 @@ internal sealed class FakeFrameReader(Socket socket)
     }
 
     /// <summary>
-    /// A startup packet or one of its relatives: no type, a length, a body. Null: the other side has ended.
+    /// Reads a packet without a type byte, such as a startup packet. Null if the peer has closed.
     /// </summary>
     internal async Task<byte[]?> ReadStartupAsync()
     {

@@ -8,12 +8,12 @@ using System.Text;
 namespace Dcp.SystemTests.Cockroach.Fake;
 
 /// <summary>
-/// A node's HTTP port: <c>/health</c>, <c>/health?ready=1</c> and <c>/_status/vars</c>. One of a secure cluster takes
-/// TLS on the same port, and without TLS answers checks alone: others it sends to https (server_http.go).
+/// A node's HTTP port: <c>/health</c>, <c>/health?ready=1</c> and <c>/_status/vars</c>. In a secure cluster the same
+/// port accepts TLS. Without TLS it serves only health checks, and redirects other requests to https (server_http.go).
 /// </summary>
 internal static class FakeHttpServer
 {
-    private const byte TlsHandshake = 0x16;
+    private const byte TlsHandshakeByte = 0x16;
 
     private static readonly Lazy<X509Certificate2> s_certificate = new(() =>
     {
@@ -28,21 +28,21 @@ internal static class FakeHttpServer
 
     internal static async Task ServeAsync(FakeNode node, Socket socket)
     {
-        var first = new byte[1];
-        if (await socket.ReceiveAsync(first, SocketFlags.Peek) == 0)
+        var firstByte = new byte[1];
+        if (await socket.ReceiveAsync(firstByte, SocketFlags.Peek) == 0)
             return;
         await using NetworkStream plain = new(socket, ownsSocket: true);
-        if (first[0] != TlsHandshake || !node.Cluster.Options.IsSecure)
+        if (firstByte[0] != TlsHandshakeByte || !node.Cluster.Options.IsSecure)
         {
             await RespondAsync(node, plain, isTls: false);
             socket.Shutdown(SocketShutdown.Send);
             return;
         }
 
-        await using SslStream secured = new(plain);
-        await secured.AuthenticateAsServerAsync(s_certificate.Value);
-        await RespondAsync(node, secured, isTls: true);
-        await secured.ShutdownAsync();
+        await using SslStream tlsStream = new(plain);
+        await tlsStream.AuthenticateAsServerAsync(s_certificate.Value);
+        await RespondAsync(node, tlsStream, isTls: true);
+        await tlsStream.ShutdownAsync();
     }
 
     private static async Task RespondAsync(FakeNode node, Stream stream, bool isTls)
@@ -80,7 +80,7 @@ internal static class FakeHttpServer
             _ => (HttpStatusCode.NotFound, ""),
         };
 
-    /// <summary>An error of its gRPC gateway: 14 is "unavailable".</summary>
+    /// <summary>Formats an error of CockroachDB's gRPC gateway: 14 is "unavailable".</summary>
     private static string FormatNotReady(string reason) =>
         $"{{\n  \"error\": \"{reason}\",\n  \"code\": 14,\n  \"message\": \"{reason}\",\n  \"details\": [\n  ]\n}}";
 }

@@ -28,11 +28,11 @@ internal static class FakeMessages
         return message;
     }
 
-    internal static byte[] Error(string severity, string state, string message) =>
-        Create('E', [$"S{severity}", $"V{severity}", $"C{state}", $"M{message}", ""]);
+    internal static byte[] CreateError(string severity, string sqlState, string message) =>
+        Create('E', [$"S{severity}", $"V{severity}", $"C{sqlState}", $"M{message}", ""]);
 
     /// <summary>A packet without a type: a startup packet, a cancel request.</summary>
-    internal static byte[] Packet(ReadOnlySpan<byte> body)
+    internal static byte[] CreatePacket(ReadOnlySpan<byte> body)
     {
         var packet = new byte[4 + body.Length];
         BinaryPrimitives.WriteInt32BigEndian(packet, packet.Length);
@@ -40,7 +40,7 @@ internal static class FakeMessages
         return packet;
     }
 
-    /// <summary>Text from a place in a message up to its zero.</summary>
+    /// <summary>Reads the zero-terminated string at a position in a message.</summary>
     internal static string ReadText(ReadOnlySpan<byte> message, int position)
     {
         var rest = message[position..];

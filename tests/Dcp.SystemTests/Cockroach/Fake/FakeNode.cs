@@ -4,14 +4,16 @@ using System.Net.Sockets;
 
 namespace Dcp.SystemTests.Cockroach.Fake;
 
-/// <summary>One node: a SQL port and an HTTP port on an address of its own, and what happens to it.</summary>
+/// <summary>
+/// One node, with a SQL port and an HTTP port on its own address. It can be drained, killed and restarted.
+/// </summary>
 internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, string locality)
 {
-    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<FakeSession, Task> _sessions = new();
-    private Socket? _sql;
-    private Socket? _http;
+    private Socket? _sqlListener;
+    private Socket? _httpListener;
     private volatile FakeNodePhase _phase = FakeNodePhase.Down;
 
     internal FakeCluster Cluster => cluster;
@@ -43,13 +45,13 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
 
     internal IReadOnlyCollection<FakeSession> Sessions => [.. _sessions.Keys.Where(session => session.IsServing)];
 
-    internal int Connections => Sessions.Count;
+    internal int ConnectionCount => Sessions.Count;
 
     internal string FormatMetrics() =>
         Metrics.FormatPage(
             id,
             cluster.Version,
-            Connections,
+            ConnectionCount,
             Sessions.Count(session => session.IsInTransaction),
             Sessions.Count(session => session.IsActive)
         );
@@ -58,15 +60,15 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
     internal void Start()
     {
         Metrics = new FakeNodeMetrics();
-        _sql = Listen(cluster.Port);
-        _http = Listen(cluster.HttpPort);
+        _sqlListener = Listen(cluster.Port);
+        _httpListener = Listen(cluster.HttpPort);
         _phase = FakeNodePhase.Up;
-        _ = AcceptAsync(_sql, socket =>
+        _ = AcceptAsync(_sqlListener, socket =>
         {
             FakeSession session = new(this, socket);
             _sessions[session] = ServeAsync(session);
         });
-        _ = AcceptAsync(_http, socket => _ = ServeHttpAsync(socket));
+        _ = AcceptAsync(_httpListener, socket => _ = ServeHttpAsync(socket));
     }
 
     /// <summary>SIGTERM: the phases of a drain, and the end of the process.</summary>
@@ -84,12 +86,12 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
         Kill();
     }
 
-    /// <summary>SIGKILL. How many connections were in a transaction, or had a statement on its way.</summary>
+    /// <summary>Imitates SIGKILL. Returns the number of connections that had an open transaction or request.</summary>
     internal int Kill()
     {
         _phase = FakeNodePhase.Down;
-        _sql?.Dispose();
-        _http?.Dispose();
+        _sqlListener?.Dispose();
+        _httpListener?.Dispose();
         return _sessions.Keys.Count(session => session.Abort());
     }
 
@@ -99,11 +101,11 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
         return _sessions.IsEmpty;
     }
 
-    private static async Task WaitUntilAsync(TimeSpan limit, Func<Task<bool>> isDone)
+    private static async Task WaitUntilAsync(TimeSpan timeout, Func<Task<bool>> isDone)
     {
         var startedAt = TimeProvider.System.GetTimestamp();
-        while (limit > TimeSpan.Zero && !await isDone() && TimeProvider.System.GetElapsedTime(startedAt) < limit)
-            await Task.Delay(s_tick);
+        while (timeout > TimeSpan.Zero && !await isDone() && TimeProvider.System.GetElapsedTime(startedAt) < timeout)
+            await Task.Delay(s_pollInterval);
     }
 
     private Socket Listen(int port)
@@ -115,7 +117,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
         return socket;
     }
 
-    private static async Task AcceptAsync(Socket listener, Action<Socket> accepted)
+    private static async Task AcceptAsync(Socket listener, Action<Socket> onAccepted)
     {
         while (true)
         {
@@ -123,7 +125,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
             {
                 var socket = await listener.AcceptAsync();
                 socket.NoDelay = true;
-                accepted(socket);
+                onAccepted(socket);
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

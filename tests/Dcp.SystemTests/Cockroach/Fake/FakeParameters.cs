@@ -3,7 +3,7 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// <summary>Parameters that a node reports with other values than PostgreSQL.</summary>
 internal static class FakeParameters
 {
-    private const string Name = "server_version";
+    private const string ServerVersionName = "server_version";
 
     private static readonly string[] s_newInPostgres18 =
     [
@@ -13,7 +13,7 @@ internal static class FakeParameters
         "scram_iterations",
     ];
 
-    /// <summary>Of whose changes it tells, in every version (exec_util.go, bufferableParamStatusUpdates).</summary>
+    /// <summary>Parameters whose changes every version reports (exec_util.go, bufferableParamStatusUpdates).</summary>
     private static readonly string[] s_reportedOnChange =
     [
         "application_name",
@@ -23,7 +23,7 @@ internal static class FakeParameters
         "TimeZone",
     ];
 
-    internal static string PostgresVersion(FakeVersion version) => version.IsLikePostgres18 ? "18.0.0" : "13.0.0";
+    internal static string GetPostgresVersion(FakeVersion version) => version.IsLikePostgres18 ? "18.0.0" : "13.0.0";
 
     internal static string GetVersionText(FakeVersion version) =>
         $"CockroachDB CCL {version.Tag} (a stand-in in front of PostgreSQL)";
@@ -31,14 +31,14 @@ internal static class FakeParameters
     internal static ReadOnlyMemory<byte> RewriteAtLogin(ReadOnlyMemory<byte> message, FakeVersion version)
     {
         var name = FakeMessages.ReadText(message.Span, 5);
-        if (name == Name)
-            return FakeMessages.Create('S', Name, PostgresVersion(version));
+        if (name == ServerVersionName)
+            return FakeMessages.Create('S', ServerVersionName, GetPostgresVersion(version));
         return Array.IndexOf(s_newInPostgres18, name) >= 0 && !version.IsLikePostgres18 ? default : message;
     }
 
     internal static bool IsReportedOnChange(string name) => Array.IndexOf(s_reportedOnChange, name) >= 0;
 
-    /// <summary>Reported at the login, though PostgreSQL in front of 18 does not.</summary>
+    /// <summary>Creates the login reports that PostgreSQL before 18 does not send.</summary>
     internal static byte[] CreateExtraReports(FakeVersion version)
     {
         var report = FakeMessages.Create('S', "crdb_version", GetVersionText(version));

@@ -17,26 +17,26 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 
     private readonly CancellationTokenSource _migrationCancellation = new();
     private Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly FakeFrameReader _fromClient = new(client);
-    private readonly FakeStatementRewriter _statements = new(node);
+    private readonly FakeFrameReader _clientReader = new(client);
+    private readonly FakeStatementRewriter _rewriter = new(node);
     private readonly FakeTransactions _transactions = new(node.Cluster.Version);
-    private readonly SemaphoreSlim _toClient = new(1, 1);
+    private readonly SemaphoreSlim _clientWriteLock = new(1, 1);
     private readonly Lock _lock = new();
-    private readonly TaskCompletionSource _isClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _closedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource? _responseSignal;
     private int _pendingResponses;
-    private char _status = 'I';
+    private char _transactionStatus = 'I';
     private bool _isClosing;
     private bool _isServing;
 
     /// <summary>The cancel key of the PostgreSQL session behind this one.</summary>
-    internal byte[] ServerKey { get; private set; } = [];
+    internal byte[] ServerCancelKey { get; private set; } = [];
 
-    internal ulong Key { get; private set; }
+    internal ulong CancelKey { get; private set; }
 
     internal bool IsServing => Volatile.Read(ref _isServing);
 
-    internal bool IsInTransaction => _status != 'I';
+    internal bool IsInTransaction => _transactionStatus != 'I';
 
     internal bool IsActive => Volatile.Read(ref _pendingResponses) > 0;
 
@@ -48,7 +48,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
                 return;
             var fromServer = RelayFromServerAsync();
             await Task.WhenAny(RelayFromClientAsync(), fromServer);
-            if (_statements.ExportedSession is { } name)
+            if (_rewriter.ExportedSessionName is { } name)
             {
                 await _migrationCancellation.CancelAsync();
                 await fromServer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -57,7 +57,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Cut off by one side or the other: both are closed now.
+            // One side has disconnected. Dispose closes the other.
         }
         finally
         {
@@ -65,12 +65,12 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         }
     }
 
-    /// <summary>Closes it if it is idle, with the words of a node that shuts down. False: it is in use.</summary>
+    /// <summary>Closes an idle session with CockroachDB's shutdown error. Returns false if it is in use.</summary>
     internal async Task<bool> CloseIfIdleAsync()
     {
         lock (_lock)
         {
-            if (_pendingResponses > 0 || _status != 'I')
+            if (_pendingResponses > 0 || _transactionStatus != 'I')
                 return false;
             if (_isClosing)
                 return true;
@@ -87,19 +87,19 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         }
         finally
         {
-            _isClosed.TrySetResult();
+            _closedSignal.TrySetResult();
         }
 
         return true;
     }
 
-    /// <summary>As when the process is killed: reset, whatever is on its way. True: a transaction was.</summary>
+    /// <summary>Resets the connection, as if the process were killed. Returns true if the session was in use.</summary>
     internal bool Abort()
     {
         bool wasInUse;
         lock (_lock)
         {
-            wasInUse = IsServing && (_pendingResponses > 0 || _status != 'I');
+            wasInUse = IsServing && (_pendingResponses > 0 || _transactionStatus != 'I');
             _isClosing = true;
         }
 
@@ -119,18 +119,18 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 
     public void Dispose()
     {
-        _isClosed.TrySetResult();
+        _closedSignal.TrySetResult();
         client.Dispose();
-        if (_statements.ExportedSession is null)
+        if (_rewriter.ExportedSessionName is null)
             _server.Dispose();
     }
 
-    /// <summary>False: the connection is over.</summary>
+    /// <summary>Handles the startup packet. Returns false if the connection has ended.</summary>
     private async Task<bool> LogInAsync()
     {
         while (true)
         {
-            if (await _fromClient.ReadStartupAsync() is not { } packet)
+            if (await _clientReader.ReadStartupAsync() is not { } packet)
                 return false;
             switch (BinaryPrimitives.ReadInt32BigEndian(packet))
             {
@@ -146,9 +146,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 
             if (node.Phase >= FakeNodePhase.Rejecting)
                 return await RejectAsync("57P01", "server is not accepting clients, try another node");
-            var (startup, state, rejected) = FakeStartupRouter.Route(packet, node.Cluster);
+            var (startup, sqlState, rejection) = FakeStartupRouter.Route(packet, node.Cluster);
             if (startup is null)
-                return await RejectAsync(state, rejected);
+                return await RejectAsync(sqlState, rejection);
             await _server.ConnectAsync(IPAddress.Loopback, node.Cluster.DatabasePort);
             await _server.SendAsync(startup, SocketFlags.None);
             node.Metrics.RecordConnection();
@@ -156,10 +156,10 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         }
     }
 
-    private async Task<bool> RejectAsync(string state, string message, string severity = "FATAL")
+    private async Task<bool> RejectAsync(string sqlState, string message, string severity = "FATAL")
     {
         node.Metrics.RecordRejection();
-        await SendToClientAsync(FakeMessages.Error(severity, state, message));
+        await SendToClientAsync(FakeMessages.CreateError(severity, sqlState, message));
         client.Shutdown(SocketShutdown.Both);
         Dispose();
         return false;
@@ -170,33 +170,33 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         ArrayBufferWriter<byte> output = new();
         do
         {
-            while (_fromClient.TryNext(out var type, out var message))
+            while (_clientReader.TryNext(out var type, out var message))
             {
                 // One request at a time, but the data of a COPY belongs to its request.
                 if (type is not ('d' or 'c' or 'f') && _responseSignal is { Task.IsCompleted: false } responseSignal)
                 {
                     await SendToServerAsync(output);
-                    await Task.WhenAny(responseSignal.Task, _isClosed.Task);
+                    await Task.WhenAny(responseSignal.Task, _closedSignal.Task);
                 }
 
                 if (!TryForward(type, message, output))
                 {
                     // Further messages are not executed. Returning now would close the connection before the shutdown
                     // message is sent.
-                    await _isClosed.Task;
+                    await _closedSignal.Task;
                     return;
                 }
             }
 
             await SendToServerAsync(output);
-        } while (await _fromClient.ReceiveAsync());
+        } while (await _clientReader.ReceiveAsync());
     }
 
     private bool TryForward(char type, ReadOnlyMemory<byte> message, ArrayBufferWriter<byte> output)
     {
         lock (_lock)
         {
-            if (_isClosing || _isClosed.Task.IsCompleted)
+            if (_isClosing || _closedSignal.Task.IsCompleted)
                 return false;
 
             // Query, Sync and FunctionCall are each answered by a ReadyForQuery.
@@ -207,8 +207,8 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
             }
 
             // The transferred session continues on another node.
-            if (type != 'X' || _statements.ExportedSession is null)
-                _transactions.Forward(_statements.Rewrite(type, message).Span, output);
+            if (type != 'X' || _rewriter.ExportedSessionName is null)
+                _transactions.Forward(_rewriter.Rewrite(type, message).Span, output);
 
             return true;
         }
@@ -216,9 +216,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 
     private async Task SendToServerAsync(ArrayBufferWriter<byte> output)
     {
-        if (_statements.ImportedSession is { } name)
+        if (_rewriter.ImportedSessionName is { } name)
         {
-            _statements.ImportedSession = null;
+            _rewriter.ImportedSessionName = null;
             var previousServer = _server;
             _server = await node.Cluster.ImportSessionAsync(name);
             previousServer.Dispose();
@@ -256,14 +256,14 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         while (await frames.ReceiveAsync(_migrationCancellation.Token))
         {
             // A shutdown error must not overtake the response that has made the session idle.
-            await _toClient.WaitAsync();
+            await _clientWriteLock.WaitAsync();
             try
             {
                 output.Clear();
                 while (frames.TryNext(out var type, out var message))
                 {
-                    if (ForwardResponse(type, message, output) is { } repair)
-                        await _server.SendAsync(FakeMessages.Create('Q', repair), SocketFlags.None);
+                    if (ForwardResponse(type, message, output) is { } repairSql)
+                        await _server.SendAsync(FakeMessages.Create('Q', repairSql), SocketFlags.None);
                 }
 
                 if (output.WrittenCount > 0)
@@ -271,13 +271,13 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
             }
             finally
             {
-                _toClient.Release();
+                _clientWriteLock.Release();
             }
 
             // A node that drains sends its shutdown error together with the end of a transaction.
             if (node.Phase == FakeNodePhase.Closing && await CloseIfIdleAsync())
             {
-                await _isClosed.Task;
+                await _closedSignal.Task;
                 return;
             }
         }
@@ -290,8 +290,8 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         {
             if (type == 'Z')
             {
-                if (_transactions.OnReady((char)message.Span[5], out var reports) is { } repair)
-                    return repair;
+                if (_transactions.OnReady((char)message.Span[5], out var reports) is { } repairSql)
+                    return repairSql;
 
                 foreach (var report in reports)
                     output.Write(Rewrite('S', report).Span);
@@ -313,16 +313,16 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
             case 'S':
                 return FakeParameters.IsReportedOnChange(FakeMessages.ReadText(message.Span, 5)) ? message : default;
             case 'K':
-                ServerKey = message[5..].ToArray();
-                Key = node.Cluster.Register(node, this);
+                ServerCancelKey = message[5..].ToArray();
+                CancelKey = node.Cluster.Register(node, this);
                 var key = new byte[8];
-                BinaryPrimitives.WriteUInt64BigEndian(key, Key);
+                BinaryPrimitives.WriteUInt64BigEndian(key, CancelKey);
                 return (byte[])
                     [.. FakeParameters.CreateExtraReports(node.Cluster.Version), .. FakeMessages.Create('K', key)];
             case 'E':
-                return _statements.RewriteError(message);
+                return _rewriter.RewriteError(message);
             case 'Z':
-                _status = (char)message.Span[5];
+                _transactionStatus = (char)message.Span[5];
                 if (IsServing)
                     _pendingResponses--;
                 _isServing = true;
@@ -335,14 +335,14 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 
     private async Task SendToClientAsync(ReadOnlyMemory<byte> bytes)
     {
-        await _toClient.WaitAsync();
+        await _clientWriteLock.WaitAsync();
         try
         {
             await client.SendAsync(bytes, SocketFlags.None);
         }
         finally
         {
-            _toClient.Release();
+            _clientWriteLock.Release();
         }
     }
 }

@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 namespace Dcp.SystemTests.Cockroach.Fake;
 
 /// <summary>
-/// Imitates the settings of a CockroachDB session (its vars.go) on PostgreSQL: those that only CockroachDB has become
-/// custom ones, and those that only PostgreSQL has are refused.
+/// Imitates the settings of a CockroachDB session (its vars.go) on PostgreSQL: CockroachDB-only settings become custom
+/// settings, and PostgreSQL-only settings are rejected.
 /// </summary>
 internal static partial class FakeSettings
 {
-    private const string Prefix = "crdb.";
+    private const string CustomPrefix = "crdb.";
 
     /// <summary>Prefix for the names of the values that a RESET restores.</summary>
     private const string ResetValuePrefix = "crdb_reset.";
@@ -20,7 +20,7 @@ internal static partial class FakeSettings
     internal const string UnsafeInternals = "allow_unsafe_internals";
     internal const string TemporaryTables = "experimental_enable_temp_tables";
 
-    /// <summary>Only CockroachDB has them: name, default, and whether pg_settings leaves them out.</summary>
+    /// <summary>CockroachDB-only settings: name, default, and whether pg_settings omits the setting.</summary>
     private static readonly (string Name, string Default, bool IsHidden)[] s_cockroachOnly =
     [
         (FollowerReads, "off", false),
@@ -32,8 +32,8 @@ internal static partial class FakeSettings
         ("tracing", "off", true),
     ];
 
-    /// <summary>Those of PostgreSQL that CockroachDB knows too.</summary>
-    private static readonly HashSet<string> s_shared = new(StringComparer.OrdinalIgnoreCase)
+    /// <summary>Settings that both PostgreSQL and CockroachDB have.</summary>
+    private static readonly HashSet<string> s_sharedSettings = new(StringComparer.OrdinalIgnoreCase)
     {
         "application_name",
         "bytea_output",
@@ -61,7 +61,7 @@ internal static partial class FakeSettings
         "transaction_read_only",
     };
 
-    /// <summary>Not names of settings, where one could be.</summary>
+    /// <summary>Keywords that can stand in the position of a setting's name.</summary>
     private static readonly HashSet<string> s_keywords = new(StringComparer.OrdinalIgnoreCase)
     {
         "all",
@@ -82,7 +82,10 @@ internal static partial class FakeSettings
             ? s_cockroachOnly.Append((UnsafeInternals, version.RestrictsInternals ? "off" : "on", false))
             : s_cockroachOnly;
 
-    /// <summary>Startup options that define all of them, with the values that the client has requested.</summary>
+    /// <summary>
+    /// Formats startup options that define all CockroachDB-only settings, with the values that the client has
+    /// requested.
+    /// </summary>
     internal static string FormatOptions(FakeVersion version, IReadOnlyDictionary<string, string> requested) =>
         string.Join(
             ' ',
@@ -91,15 +94,17 @@ internal static partial class FakeSettings
                     (setting.Name, Value: Escape(requested.GetValueOrDefault(setting.Name, setting.Default)))
                 )
                 .Select(setting =>
-                    $"-c {Prefix}{setting.Name}={setting.Value} -c {ResetValuePrefix}{setting.Name}={setting.Value}"
+                    $"-c {CustomPrefix}{setting.Name}={setting.Value} -c {ResetValuePrefix}{setting.Name}={setting.Value}"
                 )
-                // The past cannot be changed.
+                // Follower reads are read-only.
                 .Append(requested.GetValueOrDefault(FollowerReads) == "on" ? "-c default_transaction_read_only=on" : "")
         );
 
-    /// <summary>A parameter of a startup packet that CockroachDB passes over, with a line in its log.</summary>
+    /// <summary>
+    /// Checks whether a startup parameter is passed to PostgreSQL. CockroachDB only logs unknown ones.
+    /// </summary>
     internal static bool IsForPostgres(string name) =>
-        name.Contains('.', StringComparison.Ordinal) || s_shared.Contains(name);
+        name.Contains('.', StringComparison.Ordinal) || s_sharedSettings.Contains(name);
 
     internal static bool IsCockroachOnly(FakeVersion version, string name) =>
         GetCockroachOnly(version).Any(setting => setting.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
@@ -112,7 +117,7 @@ internal static partial class FakeSettings
         sql = QuotedRegex()
             .Replace(sql, match =>
                 IsCockroachOnly(version, match.Groups["name"].Value)
-                    ? $"({match.Groups["lead"].Value}'{Prefix}{match.Groups["name"].Value}'"
+                    ? $"({match.Groups["lead"].Value}'{CustomPrefix}{match.Groups["name"].Value}'"
                     : match.Value
             );
         sql = BoundNameRegex().Replace(sql, match => TranslateParameter(version, match.Value));
@@ -122,7 +127,7 @@ internal static partial class FakeSettings
                     sql.Replace("pg_catalog.current_setting(name)", "shown", StringComparison.Ordinal),
                     BuildSettingsView(version)
                 );
-        return PreparedRegex().Replace(sql, PreparedList);
+        return PreparedRegex().Replace(sql, PreparedListSql);
     }
 
     /// <summary>PostgreSQL's error for an unknown setting, with the name that the client used.</summary>
@@ -135,47 +140,50 @@ internal static partial class FakeSettings
             ',',
             GetCockroachOnly(version).Select(setting => setting.Name).Where(name => name != "tracing")
         );
-        return $"CASE WHEN {parameter}::text = ANY('{{{names}}}') THEN '{Prefix}' ELSE '' END || {parameter}";
+        return $"CASE WHEN {parameter}::text = ANY('{{{names}}}') THEN '{CustomPrefix}' ELSE '' END || {parameter}";
     }
 
     private static string TranslateName(FakeVersion version, string name)
     {
-        var bare = name.Trim('"');
-        if (IsCockroachOnly(version, bare))
-            return Prefix + bare;
-        return s_shared.Contains(bare) || s_keywords.Contains(bare) || bare.Contains('.', StringComparison.Ordinal)
+        var unquoted = name.Trim('"');
+        if (IsCockroachOnly(version, unquoted))
+            return CustomPrefix + unquoted;
+        return
+            s_sharedSettings.Contains(unquoted)
+            || s_keywords.Contains(unquoted)
+            || unquoted.Contains('.', StringComparison.Ordinal)
             ? name
-            : UnknownPrefix + bare;
+            : UnknownPrefix + unquoted;
     }
 
     /// <summary>
-    /// pg_settings leaves out hidden and custom settings, and has some that tell of the running transaction
+    /// pg_settings leaves out hidden and custom settings, and has some that describe the current transaction
     /// (pg_catalog.go, vars.go).
     /// </summary>
     private static string BuildSettingsView(FakeVersion version)
     {
-        var reset = version.HasTwoTimeoutFormats
+        var resetValueSql = version.HasTwoTimeoutFormats
             ? "CASE WHEN name LIKE '%timeout' AND reset_val='0' THEN '0s' ELSE reset_val END"
             : "reset_val";
         var setting = string.Concat(
             GetCockroachOnly(version)
                 .Where(setting => !setting.IsHidden)
                 .Select(setting =>
-                    $" UNION ALL SELECT '{setting.Name}',current_setting('{Prefix}{setting.Name}'),current_setting('{Prefix}{setting.Name}'),current_setting('{ResetValuePrefix}{setting.Name}'),'user'"
+                    $" UNION ALL SELECT '{setting.Name}',current_setting('{CustomPrefix}{setting.Name}'),current_setting('{CustomPrefix}{setting.Name}'),current_setting('{ResetValuePrefix}{setting.Name}'),'user'"
                 )
         );
         if (version.ListsBackoff)
             setting += " UNION ALL SELECT 'initial_retry_backoff_for_read_committed','2','2','2ms','user'";
-        return $"(SELECT name,setting,pg_catalog.current_setting(name) AS shown,{reset} AS reset_val,'user' AS context FROM pg_catalog.pg_settings"
-            + $" WHERE lower(name) IN ({string.Join(',', s_shared.Select(name => $"'{name}'"))}) AND name NOT IN ('transaction_read_only')"
-            + $" UNION ALL SELECT 'transaction_read_only',current_setting('{Prefix}{FollowerReads}'),current_setting('{Prefix}{FollowerReads}'),'off','user'"
+        return $"(SELECT name,setting,pg_catalog.current_setting(name) AS shown,{resetValueSql} AS reset_val,'user' AS context FROM pg_catalog.pg_settings"
+            + $" WHERE lower(name) IN ({string.Join(',', s_sharedSettings.Select(name => $"'{name}'"))}) AND name NOT IN ('transaction_read_only')"
+            + $" UNION ALL SELECT 'transaction_read_only',current_setting('{CustomPrefix}{FollowerReads}'),current_setting('{CustomPrefix}{FollowerReads}'),'off','user'"
             + $"{setting}) AS pg_settings";
     }
 
     /// <summary>
     /// CockroachDB reformats the text of a PREPARE, and writes its name without quotes (pg_catalog.go).
     /// </summary>
-    private const string PreparedList =
+    private const string PreparedListSql =
         """(SELECT name,from_sql,'PREPARE '||name||regexp_replace(statement,'^\s*prepare\s+("([^"]|"")+"|[^\s(]+)','','i') AS statement FROM pg_catalog.pg_prepared_statements) AS pg_prepared_statements""";
 
     private static string Escape(string value) =>

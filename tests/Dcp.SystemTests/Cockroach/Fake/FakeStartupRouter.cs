@@ -5,19 +5,18 @@ using System.Text.RegularExpressions;
 namespace Dcp.SystemTests.Cockroach.Fake;
 
 /// <summary>
-/// A startup packet on its way to PostgreSQL: the virtual cluster that it names becomes the database that stands for
-/// it.
+/// Rewrites a startup packet for PostgreSQL, mapping the requested virtual cluster to its database.
 /// </summary>
 internal static partial class FakeStartupRouter
 {
     /// <summary>The packet to send on, or why it is refused.</summary>
-    internal static (byte[]? Packet, string State, string Refused) Route(ReadOnlySpan<byte> body, FakeCluster cluster)
+    internal static (byte[]? Packet, string SqlState, string Error) Route(ReadOnlySpan<byte> body, FakeCluster cluster)
     {
-        var parameters = Read(body[4..]);
+        var parameters = ReadParameters(body[4..]);
         var tenants = cluster.Options.Tenants;
-        var written = parameters.GetValueOrDefault("options", "");
-        var tenant = ClusterRegex().Match(written) is { Success: true } match ? match.Groups[1].Value : "";
-        written = ClusterRegex().Replace(written, "").Trim();
+        var options = parameters.GetValueOrDefault("options", "");
+        var tenant = ClusterRegex().Match(options) is { Success: true } match ? match.Groups[1].Value : "";
+        options = ClusterRegex().Replace(options, "").Trim();
         if (tenants.Count > 0)
         {
             if (!tenants.TryGetValue(tenant, out var database))
@@ -45,17 +44,17 @@ internal static partial class FakeStartupRouter
                 parameters.Remove(name);
         }
 
-        parameters["options"] = $"{FakeSettings.FormatOptions(cluster.Version, cockroachSettings)} {written}".Trim();
+        parameters["options"] = $"{FakeSettings.FormatOptions(cluster.Version, cockroachSettings)} {options}".Trim();
 
         ArrayBufferWriter<byte> packet = new();
         packet.Write(body[..4]);
         foreach (var (name, value) in parameters)
             packet.Write(Encoding.UTF8.GetBytes($"{name}\0{value}\0"));
         packet.Write("\0"u8);
-        return (FakeMessages.Packet(packet.WrittenSpan), "", "");
+        return (FakeMessages.CreatePacket(packet.WrittenSpan), "", "");
     }
 
-    private static Dictionary<string, string> Read(ReadOnlySpan<byte> rest)
+    private static Dictionary<string, string> ReadParameters(ReadOnlySpan<byte> rest)
     {
         Dictionary<string, string> parameters = [];
         var words = Encoding.UTF8.GetString(rest).Split('\0');

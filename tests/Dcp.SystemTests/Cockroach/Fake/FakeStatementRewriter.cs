@@ -6,68 +6,68 @@ using System.Text.RegularExpressions;
 namespace Dcp.SystemTests.Cockroach.Fake;
 
 /// <summary>
-/// The statements of one connection on their way to PostgreSQL: counted, put in words that mean there what they mean on
-/// CockroachDB, refused where CockroachDB refuses them, and made to fail at a rate. One that is to fail is replaced by
-/// one that PostgreSQL cannot parse, so that the transaction is where an error leaves it.
+/// Counts one connection's statements and translates them for PostgreSQL. Rejects those that CockroachDB rejects, and
+/// injects retry errors. A statement that must fail is replaced by a marker that PostgreSQL cannot parse, so that the
+/// transaction really fails.
 /// </summary>
 internal sealed partial class FakeStatementRewriter(FakeNode node)
 {
     /// <summary>A query that fails as COMMIT does outside a transaction block.</summary>
-    internal const string NoTransaction = "dcp_stand_in_idle";
+    internal const string NoTransactionMarker = "dcp_stand_in_idle";
 
-    private const string Retry = "dcp_stand_in_retry";
-    private const string Discard = "dcp_stand_in_discard";
-    private const string History = "dcp_stand_in_history";
-    private const string Internals = "dcp_stand_in_internals";
-    private const string Channels = "dcp_stand_in_channels";
-    private const string Function = "dcp_stand_in_function";
-    private const string Unmovable = "dcp_stand_in_unmovable";
-    private const string Temporary = "dcp_stand_in_temporary";
-    private const string Locks = "dcp_stand_in_locks";
-    private const string Versions = "dcp_stand_in_versions";
-    private const string Tracing = "dcp_stand_in_tracing";
-    private const string Authorization = "dcp_stand_in_authorization";
+    private const string RetryMarker = "dcp_stand_in_retry";
+    private const string DiscardMarker = "dcp_stand_in_discard";
+    private const string HistoryMarker = "dcp_stand_in_history";
+    private const string InternalsMarker = "dcp_stand_in_internals";
+    private const string ChannelsMarker = "dcp_stand_in_channels";
+    private const string FunctionMarker = "dcp_stand_in_function";
+    private const string UnmovableMarker = "dcp_stand_in_unmovable";
+    private const string TemporaryMarker = "dcp_stand_in_temporary";
+    private const string LocksMarker = "dcp_stand_in_locks";
+    private const string RowVersionsMarker = "dcp_stand_in_versions";
+    private const string TracingMarker = "dcp_stand_in_tracing";
+    private const string AuthorizationMarker = "dcp_stand_in_authorization";
 
     private static readonly Dictionary<string, (string State, string Message)> s_errors = new()
     {
-        [Retry] = (
+        [RetryMarker] = (
             "40001",
             "restart transaction: TransactionRetryWithProtoRefreshError: TransactionRetryError: retry txn (RETRY_SERIALIZABLE)"
         ),
-        [Discard] = ("25006", "cannot execute DISCARD ALL in a read-only transaction"),
+        [DiscardMarker] = ("25006", "cannot execute DISCARD ALL in a read-only transaction"),
         // Issue 124150.
-        [History] = ("42601", "AS OF SYSTEM TIME specified with READ WRITE mode"),
+        [HistoryMarker] = ("42601", "AS OF SYSTEM TIME specified with READ WRITE mode"),
         // Release notes of 26.1.
-        [Internals] = ("42501", "Access to crdb_internal and system is restricted."),
+        [InternalsMarker] = ("42501", "Access to crdb_internal and system is restricted."),
         // Issue 41522.
-        [Channels] = ("0A000", "unimplemented: this syntax"),
-        [Function] = ("42883", "unknown function: pg_listening_channels()"),
+        [ChannelsMarker] = ("0A000", "unimplemented: this syntax"),
+        [FunctionMarker] = ("42883", "unknown function: pg_listening_channels()"),
         // Issue 46260.
-        [Temporary] = ("0A000", "temporary tables are only supported experimentally"),
+        [TemporaryMarker] = ("0A000", "temporary tables are only supported experimentally"),
         // logic_test/cluster_locks.
-        [Locks] = ("42501", "user does not have VIEWACTIVITY or VIEWACTIVITYREDACTED privilege"),
+        [LocksMarker] = ("42501", "user does not have VIEWACTIVITY or VIEWACTIVITYREDACTED privilege"),
         // Rows have no transaction ids, so age() has nothing to compare.
-        [Versions] = ("42703", "column \"xmin\" does not exist"),
-        [Unmovable] = ("25000", "cannot serialize session with temporary schemas"),
+        [RowVersionsMarker] = ("42703", "column \"xmin\" does not exist"),
+        [UnmovableMarker] = ("25000", "cannot serialize session with temporary schemas"),
         // "Online schema changes", on autocommit_before_ddl.
-        [NoTransaction] = ("25P01", "there is no transaction in progress"),
+        [NoTransactionMarker] = ("25P01", "there is no transaction in progress"),
         // Only its own statement, SET TRACING, changes it (vars.go).
-        [Tracing] = ("55P02", "parameter \"tracing\" cannot be changed"),
+        [TracingMarker] = ("55P02", "parameter \"tracing\" cannot be changed"),
         // The grammar has only SET SESSION AUTHORIZATION DEFAULT.
-        [Authorization] = ("42601", "at or near \"authorization\": syntax error"),
+        [AuthorizationMarker] = ("42601", "at or near \"authorization\": syntax error"),
     };
 
     private readonly FakeVersion _version = node.Cluster.Version;
 
-    /// <summary>The name under which the session was given away; null: it was not.</summary>
-    internal string? ExportedSession { get; private set; }
+    /// <summary>The name under which the session was exported, or null.</summary>
+    internal string? ExportedSessionName { get; private set; }
 
     /// <summary>The name of a session that takes the place of this one; null: there is none.</summary>
-    internal string? ImportedSession { get; set; }
+    internal string? ImportedSessionName { get; set; }
 
-    private bool _readsHistory;
-    private bool _hasTemporary;
-    private bool _hasCreatedTemporary;
+    private bool _usesFollowerReads;
+    private bool _allowsTempTables;
+    private bool _hasCreatedTempTable;
     private bool _canReadInternals = !node.Cluster.Version.RestrictsInternals;
 
     internal ReadOnlyMemory<byte> Rewrite(char type, ReadOnlyMemory<byte> message)
@@ -77,25 +77,25 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             case 'Q':
                 var sql = FakeMessages.ReadText(message.Span, 5);
                 node.Metrics.RecordStatement(sql);
-                if (ShouldFail() && !EndsTransaction(sql))
-                    return FakeMessages.Create('Q', Retry);
+                if (ShouldFail() && !IsRollback(sql))
+                    return FakeMessages.Create('Q', RetryMarker);
                 var translated = Rewrite(sql);
                 return translated == sql ? message : FakeMessages.Create('Q', translated);
             case 'P':
-                return Parse(message);
+                return RewriteParse(message);
             case 'B':
-                Track(BoundSettingRegex().Matches(Encoding.Latin1.GetString(message.Span)));
+                TrackSettings(BoundSettingRegex().Matches(Encoding.Latin1.GetString(message.Span)));
                 return message;
             case 'E':
                 return ShouldFail()
-                    ? FakeMessages.Create('P', (byte[])[.. "\0"u8, .. Encoding.ASCII.GetBytes(Retry), 0, 0, 0])
+                    ? FakeMessages.Create('P', (byte[])[.. "\0"u8, .. Encoding.ASCII.GetBytes(RetryMarker), 0, 0, 0])
                     : message;
             default:
                 return message;
         }
     }
 
-    /// <summary>PostgreSQL's error for a statement that was replaced becomes the one that was meant.</summary>
+    /// <summary>Replaces PostgreSQL's syntax error for a marker with CockroachDB's error.</summary>
     internal ReadOnlyMemory<byte> RewriteError(ReadOnlyMemory<byte> message)
     {
         var text = Encoding.UTF8.GetString(message.Span);
@@ -107,24 +107,24 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
                 : FakeMessages.Create('E', Encoding.UTF8.GetBytes(restored[5..]));
         }
 
-        if (match.Value == Retry)
+        if (match.Value == RetryMarker)
             node.Metrics.RecordRestart();
-        var (state, output) = s_errors[match.Value];
-        return FakeMessages.Error("ERROR", state, output);
+        var (state, errorText) = s_errors[match.Value];
+        return FakeMessages.CreateError("ERROR", state, errorText);
     }
 
     private string? GetLocalResult(string sql) =>
         sql.Trim().TrimEnd(';').ToUpperInvariant() switch
         {
             "SHOW LOCALITY" => node.Locality,
-            "SHOW SERVER_VERSION" => FakeParameters.PostgresVersion(_version),
+            "SHOW SERVER_VERSION" => FakeParameters.GetPostgresVersion(_version),
             "SELECT VERSION()" => FakeParameters.GetVersionText(_version),
             "SELECT EXTRACT(EPOCH FROM STATEMENT_TIMESTAMP() - FOLLOWER_READ_TIMESTAMP())" =>
-                node.Cluster.Options.FollowerAge.TotalSeconds.ToString(CultureInfo.InvariantCulture),
+                node.Cluster.Options.FollowerReadAge.TotalSeconds.ToString(CultureInfo.InvariantCulture),
             _ => null,
         };
 
-    private ReadOnlyMemory<byte> Parse(ReadOnlyMemory<byte> message)
+    private ReadOnlyMemory<byte> RewriteParse(ReadOnlyMemory<byte> message)
     {
         var name = FakeMessages.ReadText(message.Span, 5);
         var position = 5 + Encoding.UTF8.GetByteCount(name) + 1;
@@ -156,49 +156,49 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             );
 
     /// <summary>
-    /// A session in CockroachDB's own form (session_state.go) is a name here: the connection to PostgreSQL, which has
-    /// all of it, is handed over.
+    /// Imitates session serialization (session_state.go). The serialized form is only a name, under which the
+    /// PostgreSQL connection itself is handed over.
     /// </summary>
     private string? RewriteMigration(string sql)
     {
         if (sql.Contains("crdb_internal.serialize_session()", StringComparison.Ordinal))
         {
-            ExportedSession = Convert.ToHexString(Guid.NewGuid().ToByteArray());
-            return $"SELECT '{ExportedSession}'::text";
+            ExportedSessionName = Convert.ToHexString(Guid.NewGuid().ToByteArray());
+            return $"SELECT '{ExportedSessionName}'::text";
         }
 
         if (DeserializedRegex().Match(sql) is not { Success: true } match)
             return null;
-        ImportedSession = match.Groups["name"].Value;
+        ImportedSessionName = match.Groups["name"].Value;
         return "SELECT true";
     }
 
     private string? GetRejection(string sql)
     {
         if (node.Cluster.Options.FailsDiscardAll && sql.Contains("DISCARD ALL", StringComparison.OrdinalIgnoreCase))
-            return Discard;
+            return DiscardMarker;
         if (ResetsAllRegex().IsMatch(sql))
         {
-            if (_readsHistory && !_version.ResetsHistory)
-                return History;
-            (_readsHistory, _hasTemporary, _canReadInternals) = (false, false, !_version.RestrictsInternals);
+            if (_usesFollowerReads && !_version.CanResetFollowerReads)
+                return HistoryMarker;
+            (_usesFollowerReads, _allowsTempTables, _canReadInternals) = (false, false, !_version.RestrictsInternals);
         }
 
-        Track(SettingRegex().Matches(sql));
-        return ChannelRegex().IsMatch(sql) ? Channels
-            : ChangesTracingRegex().IsMatch(sql) ? Tracing
-            : ResetsAuthorizationRegex().IsMatch(sql) ? Authorization
-            : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? Function
-            : _version.ListsLocks && sql.Contains("pg_locks", StringComparison.Ordinal) ? Locks
-            : RowVersionsRegex().IsMatch(sql) ? Versions
-            : !_canReadInternals && sql.Contains("crdb_internal.", StringComparison.Ordinal) ? Internals
-            : MakesTemporaryRegex().IsMatch(sql) && !(_hasCreatedTemporary = _hasTemporary) ? Temporary
-            : _hasCreatedTemporary && sql.Contains("serialize_session()", StringComparison.Ordinal) ? Unmovable
+        TrackSettings(SettingRegex().Matches(sql));
+        return ChannelRegex().IsMatch(sql) ? ChannelsMarker
+            : ChangesTracingRegex().IsMatch(sql) ? TracingMarker
+            : ResetsAuthorizationRegex().IsMatch(sql) ? AuthorizationMarker
+            : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? FunctionMarker
+            : _version.ListsLocks && sql.Contains("pg_locks", StringComparison.Ordinal) ? LocksMarker
+            : RowVersionsRegex().IsMatch(sql) ? RowVersionsMarker
+            : !_canReadInternals && sql.Contains("crdb_internal.", StringComparison.Ordinal) ? InternalsMarker
+            : MakesTemporaryRegex().IsMatch(sql) && !(_hasCreatedTempTable = _allowsTempTables) ? TemporaryMarker
+            : _hasCreatedTempTable && sql.Contains("serialize_session()", StringComparison.Ordinal) ? UnmovableMarker
             : null;
     }
 
     /// <summary>Notes the settings that decide what is refused.</summary>
-    private void Track(MatchCollection changes)
+    private void TrackSettings(MatchCollection changes)
     {
         foreach (Match match in changes)
         {
@@ -206,10 +206,10 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             switch (match.Groups["name"].Value)
             {
                 case FakeSettings.FollowerReads:
-                    _readsHistory = isOn;
+                    _usesFollowerReads = isOn;
                     break;
                 case FakeSettings.TemporaryTables:
-                    _hasTemporary = isOn;
+                    _allowsTempTables = isOn;
                     break;
                 case FakeSettings.UnsafeInternals when _version.HasUnsafeInternalsSetting:
                     _canReadInternals = isOn;
@@ -218,11 +218,11 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
         }
     }
 
-    // Rolling back never has to be done again.
-    private static bool EndsTransaction(string sql) =>
+    // A rollback never gets a retry error.
+    private static bool IsRollback(string sql) =>
         sql.TrimStart().StartsWith("rollback", StringComparison.OrdinalIgnoreCase);
 
-    private bool ShouldFail() => node.Cluster.RetryRate is > 0 and var rate && Random.Shared.NextDouble() < rate;
+    private bool ShouldFail() => node.Cluster.RetryErrorRate is > 0 and var rate && Random.Shared.NextDouble() < rate;
 
     [GeneratedRegex(@"crdb_internal\.deserialize_session\(decode\('(?<name>\w+)','hex'\)\)")]
     private static partial Regex DeserializedRegex();

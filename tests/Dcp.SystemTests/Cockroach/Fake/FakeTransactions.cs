@@ -25,15 +25,15 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     private readonly Dictionary<string, string> _portals = [];
 
     /// <summary>An entry for each outstanding ParseComplete, BindComplete, CloseComplete and command tag.</summary>
-    private readonly Queue<(string Sql, bool IsHidden)> _expected = [];
+    private readonly Queue<(string Sql, bool IsHidden)> _expectedResponses = [];
 
     /// <summary>The changes of settings that PostgreSQL may still undo.</summary>
-    private readonly List<string> _changes = [];
+    private readonly List<string> _settingChanges = [];
 
     /// <summary>Reports of values that are about to be corrected.</summary>
     private readonly Dictionary<string, byte[]> _heldReports = [];
 
-    private string? _tracing;
+    private string? _tracingSql;
     private bool _isInBlock;
     private bool _hasFailed;
     private bool _needsRepair;
@@ -52,21 +52,21 @@ internal sealed partial class FakeTransactions(FakeVersion version)
             case 'P':
                 var (name, text) = ReadFirstTwoStrings(message);
                 _statements[name] = SplitStatements(text).FirstOrDefault("");
-                _expected.Enqueue(("", false));
+                _expectedResponses.Enqueue(("", false));
                 break;
             case 'B':
                 var (portal, statement) = ReadFirstTwoStrings(message);
-                _portals[portal] = WithValues(_statements.GetValueOrDefault(statement, ""), message);
+                _portals[portal] = InlineBindValues(_statements.GetValueOrDefault(statement, ""), message);
                 if (CommitsBefore(_portals[portal]))
                     WriteCommit(server);
 
-                _expected.Enqueue(("", false));
+                _expectedResponses.Enqueue(("", false));
                 break;
             case 'E':
                 Expect(_portals.GetValueOrDefault(FakeMessages.ReadText(message, 5), ""));
                 break;
             case 'C':
-                _expected.Enqueue(("", false));
+                _expectedResponses.Enqueue(("", false));
                 break;
         }
 
@@ -86,12 +86,12 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         if (_isRepairing)
             return false;
 
-        _needsRepair |= type == 'E' && _changes.Count > 0;
-        if (type is not ('1' or '2' or '3' or 'C' or 'I' or 's') || !_expected.TryDequeue(out var expected))
+        _needsRepair |= type == 'E' && _settingChanges.Count > 0;
+        if (type is not ('1' or '2' or '3' or 'C' or 'I' or 's') || !_expectedResponses.TryDequeue(out var expected))
             return true;
 
         if (type == 'C')
-            Complete(expected.Sql, FakeMessages.ReadText(message, 5));
+            OnCommandComplete(expected.Sql, FakeMessages.ReadText(message, 5));
 
         return !expected.IsHidden;
     }
@@ -101,17 +101,17 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     internal string? OnReady(char status, out byte[][] reports)
     {
         reports = [];
-        _expected.Clear();
+        _expectedResponses.Clear();
         (_isInBlock, _hasFailed) = (status != 'I', status == 'E');
         if (_hasFailed)
             return null;
 
         (_isRepairing, _needsRepair) = (_needsRepair, false);
         if (_isRepairing)
-            return string.Join("\n;", _changes);
+            return string.Join("\n;", _settingChanges);
 
         if (!_isInBlock)
-            _changes.Clear();
+            _settingChanges.Clear();
 
         reports = [.. _heldReports.Values];
         _heldReports.Clear();
@@ -122,7 +122,7 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     {
         string[] statements = [.. SplitStatements(sql)];
         if (!_isInBlock && !version.CommitsBeforeDdl && statements is [var only] && EndsBlockRegex().IsMatch(only))
-            return FakeStatementRewriter.NoTransaction;
+            return FakeStatementRewriter.NoTransactionMarker;
 
         List<string> translated = [];
         foreach (var statement in statements)
@@ -130,7 +130,7 @@ internal sealed partial class FakeTransactions(FakeVersion version)
             if (CommitsBefore(statement))
             {
                 translated.Add("COMMIT");
-                _expected.Enqueue(("", true));
+                _expectedResponses.Enqueue(("", true));
             }
 
             translated.Add(
@@ -157,46 +157,46 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         FrontendMessages.WriteClose(server, ObjectKind.Statement, Encoding.ASCII.GetBytes(InternalStatementName));
         FrontendMessages.WriteExecute(server, [], 0);
         for (var i = 0; i < 4; i++)
-            _expected.Enqueue(("", true));
+            _expectedResponses.Enqueue(("", true));
     }
 
     /// <summary>Assumes that the statement succeeds, because otherwise those after it do not run.</summary>
     private void Expect(string statement)
     {
-        _expected.Enqueue((statement, false));
+        _expectedResponses.Enqueue((statement, false));
         var ends = EndsBlockRegex().IsMatch(statement);
         _hasFailed &= !ends && !RollsBackRegex().IsMatch(statement);
         _isInBlock = BeginsBlockRegex().IsMatch(statement) || (_isInBlock && !ends);
     }
 
-    private void Complete(string statement, string tag)
+    private void OnCommandComplete(string statement, string tag)
     {
-        _needsRepair |= tag == "ROLLBACK" && _changes.Count > 0;
+        _needsRepair |= tag == "ROLLBACK" && _settingChanges.Count > 0;
         if (
             (tag is "SET" or "RESET" && ChangesSessionRegex().IsMatch(statement))
             || SetsConfigRegex().IsMatch(statement)
         )
-            _changes.Add(statement);
+            _settingChanges.Add(statement);
 
         if (tag == "SET" && SetsTracingRegex().IsMatch(statement))
-            _tracing = statement;
+            _tracingSql = statement;
 
         var resetsAll = tag == "RESET" && ResetsAllRegex().IsMatch(statement);
         if (resetsAll && !version.KeepsRoleInResetAll)
-            Repair("RESET ROLE");
+            QueueRepair("RESET ROLE");
 
-        if ((resetsAll || tag == "DISCARD ALL") && _tracing is not null)
-            Repair(_tracing);
+        if ((resetsAll || tag == "DISCARD ALL") && _tracingSql is not null)
+            QueueRepair(_tracingSql);
     }
 
-    private void Repair(string statement)
+    private void QueueRepair(string statement)
     {
-        _changes.Add(statement);
+        _settingChanges.Add(statement);
         _needsRepair = true;
     }
 
     /// <summary>Replaces the parameters of a set_config by the values of a Bind, so that it can be repeated.</summary>
-    private static string WithValues(string statement, ReadOnlySpan<byte> bind)
+    private static string InlineBindValues(string statement, ReadOnlySpan<byte> bind)
     {
         if (!statement.Contains("set_config(", StringComparison.Ordinal))
             return statement;

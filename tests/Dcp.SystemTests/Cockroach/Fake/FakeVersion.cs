@@ -1,17 +1,17 @@
 namespace Dcp.SystemTests.Cockroach.Fake;
 
 /// <summary>
-/// In what CockroachDB's versions differ, as far as a pooler meets it. Each fact names where it was read: a file of
+/// Differences between CockroachDB's versions that affect a pooler. Each member names its source: a file of
 /// CockroachDB's sources, or a page of its documentation.
 /// </summary>
 internal sealed class FakeVersion(string tag)
 {
-    /// <summary>One of each kind that is in use: what depends on the version is tested with all of them.</summary>
+    /// <summary>Representative versions. Version-dependent behavior is tested with each of them.</summary>
     internal static readonly string[] All = ["v22.2.19", "v24.3.9", "v25.4.2", "v26.3.0"];
 
     private readonly Version _number = Version.Parse(tag.TrimStart('v'));
 
-    /// <summary>As <c>build.tag</c> has it.</summary>
+    /// <summary>The version, in the format of <c>build.tag</c>.</summary>
     internal string Tag => tag;
 
     /// <summary>
@@ -28,18 +28,18 @@ internal sealed class FakeVersion(string tag)
     internal bool HasUnsafeInternalsSetting => IsAtLeast(25, 4);
 
     /// <summary>
-    /// RESET ALL and DISCARD ALL fail while the session reads history: mended in July 2025, for 24.3 and 25.1 too
-    /// (issue 124150, pull request 148770).
+    /// RESET ALL and DISCARD ALL fail during follower reads in older versions. Fixed in July 2025, for 24.3 and 25.1
+    /// too (issue 124150, pull request 148770).
     /// </summary>
-    internal bool ResetsHistory => IsAtLeast(25, 4);
+    internal bool CanResetFollowerReads => IsAtLeast(25, 4);
 
     /// <summary>The same change stopped RESET ALL from resetting the role (release notes of 24.3.16).</summary>
-    internal bool KeepsRoleInResetAll => ResetsHistory;
+    internal bool KeepsRoleInResetAll => CanResetFollowerReads;
 
     /// <summary>autocommit_before_ddl is on by default (release notes of 25.1).</summary>
     internal bool CommitsBeforeDdl => IsAtLeast(25, 1);
 
-    /// <summary>Defaults of timeouts are listed as <c>0s</c>, what they are now as <c>0</c> (vars.go).</summary>
+    /// <summary>Defaults of timeouts are listed as <c>0s</c>, and their current values as <c>0</c> (vars.go).</summary>
     internal bool HasTwoTimeoutFormats => !IsAtLeast(25, 4);
 
     /// <summary>

@@ -24,7 +24,7 @@ internal sealed class CancelKeyClient : IDisposable
         );
     }
 
-    /// <summary>Of the last error; empty when there was none.</summary>
+    /// <summary>The SQLSTATE of the last error; empty if there was none.</summary>
     internal string SqlState { get; private set; } = "";
 
     /// <summary>Logs in as a user that is trusted.</summary>
@@ -39,7 +39,7 @@ internal sealed class CancelKeyClient : IDisposable
         return client;
     }
 
-    /// <summary>Connects and says nothing yet.</summary>
+    /// <summary>Connects without sending anything.</summary>
     internal static async Task<CancelKeyClient> ConnectAsync(EndPoint endPoint)
     {
         CancelKeyClient client = new(endPoint);
@@ -62,21 +62,21 @@ internal sealed class CancelKeyClient : IDisposable
     /// <summary>Process id and secret together.</summary>
     internal int KeyLength => _key.Length;
 
-    internal async Task SendMessagesAsync(Action<IBufferWriter<byte>> message)
+    internal async Task SendMessagesAsync(Action<IBufferWriter<byte>> write)
     {
         ArrayBufferWriter<byte> output = new();
-        message(output);
+        write(output);
         await _socket.SendAsync(output.WrittenMemory, TestContext.Current.CancellationToken);
     }
 
     /// <summary>Reads on until ReadyForQuery.</summary>
     internal async Task ReadUntilReadyAsync()
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(60));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(60));
         while (true)
         {
-            var length = await _socket.ReceiveAsync(_buffer, limit.Token);
+            var length = await _socket.ReceiveAsync(_buffer, timeout.Token);
             Assert.NotEqual(0, length);
             if (HandleInput(_buffer.AsSpan(0, length)))
                 return;
@@ -84,7 +84,7 @@ internal sealed class CancelKeyClient : IDisposable
     }
 
     /// <summary>
-    /// Asks, there, to cancel what this client runs; comes back when that connection has been closed.
+    /// Sends this client's cancel request to an endpoint, and waits until that connection is closed.
     /// </summary>
     internal async Task CancelAsync(EndPoint endPoint)
     {
@@ -92,7 +92,7 @@ internal sealed class CancelKeyClient : IDisposable
         await CancelViaAsync(canceller);
     }
 
-    /// <summary>As <see cref="CancelAsync"/>, by a connection that has said nothing yet.</summary>
+    /// <summary>As <see cref="CancelAsync"/>, on an open connection that has sent nothing yet.</summary>
     internal async Task CancelViaAsync(CancelKeyClient canceller)
     {
         await canceller.SendMessagesAsync(output =>

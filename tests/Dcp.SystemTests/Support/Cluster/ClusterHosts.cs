@@ -13,8 +13,8 @@ public sealed class ClusterHosts : IAsyncDisposable
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// $1: the host's directory, $2: its address with the prefix. Corosync is started again when it dies, unless a file
-    /// says no.
+    /// $1: the host's directory, $2: its address with the prefix. Corosync is started again when it dies, unless the
+    /// file "stopped" exists.
     /// </summary>
     private const string HostScript = """
         set -eu
@@ -36,21 +36,21 @@ public sealed class ClusterHosts : IAsyncDisposable
         done
         """;
 
-    private readonly GuardedProcess _switch;
+    private readonly GuardedProcess _bridge;
     private readonly List<GuardedProcess> _hosts = [];
 
-    private ClusterHosts(GuardedProcess bridge) => _switch = bridge;
+    private ClusterHosts(GuardedProcess bridge) => _bridge = bridge;
 
     public int Count => _hosts.Count;
 
     /// <summary>The hosts' entries for the section [cluster].</summary>
-    public string Section =>
+    public string ClusterSection =>
         string.Join(
             '\n',
             [
                 "[cluster]",
                 "name = test",
-                .. Enumerable.Range(1, Count).Select(node => $"node ha{node} = {Address(node)}"),
+                .. Enumerable.Range(1, Count).Select(node => $"node ha{node} = {GetAddress(node)}"),
             ]
         );
 
@@ -109,7 +109,7 @@ public sealed class ClusterHosts : IAsyncDisposable
                 "nsenter",
                 [
                     "-t",
-                    _switch.Pid.ToString(CultureInfo.InvariantCulture),
+                    _bridge.Pid.ToString(CultureInfo.InvariantCulture),
                     "-n",
                     "ip",
                     "link",
@@ -144,11 +144,11 @@ public sealed class ClusterHosts : IAsyncDisposable
     {
         foreach (var host in _hosts)
             await host.DisposeAsync();
-        await _switch.DisposeAsync();
+        await _bridge.DisposeAsync();
     }
 
-    /// <summary>Of a host, as the others reach it.</summary>
-    public static string Address(int node) => string.Create(CultureInfo.InvariantCulture, $"10.99.0.{node}");
+    /// <summary>Returns a host's address on the bridge.</summary>
+    public static string GetAddress(int node) => string.Create(CultureInfo.InvariantCulture, $"10.99.0.{node}");
 
     private static Task<GuardedProcess> StartAsync(IEnumerable<string> command, string? directory = null) =>
         GuardedProcess.StartAsync(
@@ -179,25 +179,25 @@ public sealed class ClusterHosts : IAsyncDisposable
                 HostScript,
                 "host",
                 hostDirectory,
-                $"{Address(node)}/24",
+                $"{GetAddress(node)}/24",
             ],
             hostDirectory
         );
         _hosts.Add(host);
         var pid = host.Pid.ToString(CultureInfo.InvariantCulture);
-        var bridge = _switch.Pid.ToString(CultureInfo.InvariantCulture);
+        var bridgePid = _bridge.Pid.ToString(CultureInfo.InvariantCulture);
 
         // The process may not be in its namespace yet: the link would go to the machine's own.
         await Eventually.TrueAsync(() => GetNetworkNamespace(pid) != GetNetworkNamespace("self"));
         await Eventually.TrueAsync(async () =>
-            (await Tool.RunAsync("nsenter", ["-t", bridge, "-n", "ip", "link", "show", "br0"])).ExitCode == 0
+            (await Tool.RunAsync("nsenter", ["-t", bridgePid, "-n", "ip", "link", "show", "br0"])).ExitCode == 0
         );
         (
             await Tool.RunAsync(
                 "nsenter",
                 [
                     "-t",
-                    bridge,
+                    bridgePid,
                     "-n",
                     "ip",
                     "link",
@@ -214,7 +214,10 @@ public sealed class ClusterHosts : IAsyncDisposable
             )
         ).EnsureSuccess();
         (
-            await Tool.RunAsync("nsenter", ["-t", bridge, "-n", "ip", "link", "set", $"p{node}", "master", "br0", "up"])
+            await Tool.RunAsync(
+                "nsenter",
+                ["-t", bridgePid, "-n", "ip", "link", "set", $"p{node}", "master", "br0", "up"]
+            )
         ).EnsureSuccess();
     }
 
@@ -247,14 +250,14 @@ public sealed class ClusterHosts : IAsyncDisposable
                             node {
                                 name: ha{{node}}
                                 nodeid: {{node}}
-                                ring0_addr: {{Address(node)}}
+                                ring0_addr: {{GetAddress(node)}}
                             }
 
                         """
                     )
                 )
         );
-        var two = count == 2 ? "    two_node: 1\n    wait_for_all: 0\n" : "";
+        var twoNodeOptions = count == 2 ? "    two_node: 1\n    wait_for_all: 0\n" : "";
         return $$"""
             totem {
                 version: 2
@@ -267,7 +270,7 @@ public sealed class ClusterHosts : IAsyncDisposable
             }
             quorum {
                 provider: corosync_votequorum
-            {{two}}}
+            {{twoNodeOptions}}}
             nodelist {
             {{nodes}}}
             logging {

@@ -6,7 +6,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
-/// A dcp on one of <see cref="ClusterHosts"/>, reached through its Unix socket, which namespaces do not part.
+/// A dcp on one of <see cref="ClusterHosts"/>, reached through its Unix socket, which works across network namespaces.
 /// </summary>
 public sealed class ClusterPooler : IAsyncDisposable
 {
@@ -37,14 +37,14 @@ public sealed class ClusterPooler : IAsyncDisposable
         ClusterHosts? hosts,
         int node,
         PoolerConfig config,
-        string section,
+        string clusterSection,
         string? program = null
     )
     {
         var directory = GuardedProcess.CreateDirectory("dcp-test-node-");
-        config.ExtraSections = section;
+        config.ExtraSections = clusterSection;
         await config.WriteAsync(directory, Port);
-        string[] serve = [program ?? await DcpBinary.PathAsync(), "serve", Path.Combine(directory, "pooler.ini")];
+        string[] serve = [program ?? await DcpBinary.GetPathAsync(), "serve", Path.Combine(directory, "pooler.ini")];
         var process = await GuardedProcess.StartAsync(
             directory,
             null,
@@ -62,9 +62,9 @@ public sealed class ClusterPooler : IAsyncDisposable
     }
 
     /// <summary>Writes the file again, for a following RELOAD.</summary>
-    public Task RewriteAsync(PoolerConfig config, string section)
+    public Task RewriteAsync(PoolerConfig config, string clusterSection)
     {
-        config.ExtraSections = section;
+        config.ExtraSections = clusterSection;
         return config.WriteAsync(Directory, Port);
     }
 
@@ -91,8 +91,8 @@ public sealed class ClusterPooler : IAsyncDisposable
     public Task<ToolResult> ConsoleAsync(string command) =>
         PoolerConsole.QueryAsync(new UnixDomainSocketEndPoint($"{Directory}/.s.PGSQL.{Port}"), command);
 
-    /// <summary>Waits until the console's answer satisfies the condition; a failure has the last response.</summary>
-    public Task WaitForAsync(string command, Predicate<string> condition) =>
+    /// <summary>Waits until the console's response satisfies the condition; a failure has the last response.</summary>
+    public Task WaitForConsoleAsync(string command, Predicate<string> condition) =>
         Eventually.MatchAsync(
             () => ConsoleAsync(command),
             result => condition(result.Output),

@@ -11,24 +11,24 @@ namespace Dcp.SystemTests.Support.Patroni;
 /// </summary>
 public sealed class FailoverLoad : IAsyncDisposable
 {
-    private const int Writers = 30;
-    private const int Readers = 10;
+    private const int WriterCount = 30;
+    private const int ReaderCount = 10;
 
     private readonly PoolerProcess _pooler;
 
-    /// <summary>A response may be on its way for so long.</summary>
+    /// <summary>The longest time for which a response may be in flight.</summary>
     private static readonly TimeSpan s_maxInFlight = TimeSpan.FromSeconds(5);
 
     /// <summary>Rows, and when their writers got the acknowledgement.</summary>
     private readonly ConcurrentDictionary<long, TimeSpan> _acknowledged = new();
-    private readonly ConcurrentBag<TimeSpan> _written = [];
-    private readonly ConcurrentBag<TimeSpan> _read = [];
+    private readonly ConcurrentBag<TimeSpan> _writeTimes = [];
+    private readonly ConcurrentBag<TimeSpan> _readTimes = [];
     private readonly ConcurrentDictionary<string, int> _errors = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly List<Task> _clients = [];
     private TimeSpan _faultAt;
-    private long _next;
+    private long _lastRowId;
     private int _failedWrites;
     private int _failedReads;
     private double _maxStaleness;
@@ -43,24 +43,28 @@ public sealed class FailoverLoad : IAsyncDisposable
                 "create table w(id bigint primary key, at timestamptz default clock_timestamp())"
             );
         FailoverLoad load = new(pooler);
-        load._clients.AddRange(Enumerable.Range(0, Writers).Select(_ => load.RunAsync("app", load.WriteAsync, 1000)));
-        load._clients.AddRange(Enumerable.Range(0, Readers).Select(_ => load.RunAsync("app_ro", load.ReadAsync, 500)));
+        load._clients.AddRange(
+            Enumerable.Range(0, WriterCount).Select(_ => load.RunAsync("app", load.WriteAsync, 1000))
+        );
+        load._clients.AddRange(
+            Enumerable.Range(0, ReaderCount).Select(_ => load.RunAsync("app_ro", load.ReadAsync, 500))
+        );
         await PatroniCluster.WaitUntilAsync("all clients work", () =>
-            Task.FromResult(load._written.Count >= Writers && load._read.Count >= Readers)
+            Task.FromResult(load._writeTimes.Count >= WriterCount && load._readTimes.Count >= ReaderCount)
         );
         return load;
     }
 
-    /// <summary>The fault is there.</summary>
+    /// <summary>Records the time of the fault.</summary>
     internal void RecordFault() => _faultAt = _clock.Elapsed;
 
-    /// <summary>Waits until writes are acknowledged again that begin now.</summary>
+    /// <summary>Waits until new writes are acknowledged again.</summary>
     internal async Task WaitForWritesAsync()
     {
-        var before = _written.Count;
+        var before = _writeTimes.Count;
         await PatroniCluster.WaitUntilAsync(
             "clients write",
-            () => Task.FromResult(_written.Count >= before + (2 * Writers)),
+            () => Task.FromResult(_writeTimes.Count >= before + (2 * WriterCount)),
             () => $"{string.Join('\n', _errors)}\n{_pooler.Log}"
         );
     }
@@ -77,12 +81,12 @@ public sealed class FailoverLoad : IAsyncDisposable
         while (await reader.ReadAsync())
             storedRows.Add(reader.GetInt64(0));
         return new FailoverStats(
-            GetMaxGap(_written),
+            GetMaxGap(_writeTimes),
             _failedWrites,
             _acknowledged.Count,
             _acknowledged.Count(row => !storedRows.Contains(row.Key) && row.Value > _faultAt + s_maxInFlight),
             _acknowledged.Count(row => !storedRows.Contains(row.Key) && row.Value <= _faultAt + s_maxInFlight),
-            GetMaxGap(_read),
+            GetMaxGap(_readTimes),
             _failedReads,
             _maxStaleness,
             string.Join(
@@ -100,7 +104,7 @@ public sealed class FailoverLoad : IAsyncDisposable
     }
 
     /// <summary>One client, which connects again when its connection is lost.</summary>
-    private async Task RunAsync(string database, Func<NpgsqlConnection, Task<bool>> operation, int pause)
+    private async Task RunAsync(string database, Func<NpgsqlConnection, Task<bool>> operation, int intervalMs)
     {
         NpgsqlConnection? connection = null;
         while (!_stop.IsCancellationRequested)
@@ -121,7 +125,7 @@ public sealed class FailoverLoad : IAsyncDisposable
                 connection = null;
             }
 
-            var remaining = TimeSpan.FromMilliseconds(pause) - (_clock.Elapsed - startedAt);
+            var remaining = TimeSpan.FromMilliseconds(intervalMs) - (_clock.Elapsed - startedAt);
             if (remaining > TimeSpan.Zero)
                 await Delay.PaceAsync(remaining.TotalMilliseconds);
         }
@@ -132,10 +136,10 @@ public sealed class FailoverLoad : IAsyncDisposable
 
     private async Task<bool> WriteAsync(NpgsqlConnection connection)
     {
-        var id = Interlocked.Increment(ref _next);
+        var id = Interlocked.Increment(ref _lastRowId);
         await connection.ExecuteAsync($"insert into w(id) values ({id})");
         _acknowledged[id] = _clock.Elapsed;
-        _written.Add(_clock.Elapsed);
+        _writeTimes.Add(_clock.Elapsed);
         return true;
     }
 
@@ -146,8 +150,8 @@ public sealed class FailoverLoad : IAsyncDisposable
             connection
         );
         var age = await command.ExecuteScalarAsync(CancellationToken.None) as double? ?? 0;
-        _read.Add(_clock.Elapsed);
-        lock (_read)
+        _readTimes.Add(_clock.Elapsed);
+        lock (_readTimes)
             _maxStaleness = Math.Max(_maxStaleness, age);
         return true;
     }
@@ -169,15 +173,16 @@ public sealed class FailoverLoad : IAsyncDisposable
 }
 
 /// <summary>Effects of a fault on applications. Times in seconds.</summary>
-/// <param name="Lost">Rows that were acknowledged after the fault, and that the primary does not have.</param>
-/// <param name="Unsent">The same, acknowledged before it: the old primary had sent them to no standby yet.</param>
-/// <param name="MaxStaleness">The age of the newest row, in the oldest answer that a reader got.</param>
+/// <param name="LostRows">Rows that were acknowledged after the fault, and that the primary does not have.</param>
+/// <param name="UnreplicatedRows">Missing rows that were acknowledged before the fault, and that the old primary had
+/// not replicated yet.</param>
+/// <param name="MaxStaleness">The greatest age of the newest row that any reader saw.</param>
 internal sealed record FailoverStats(
     double WriteOutage,
     int FailedWrites,
-    int Acknowledged,
-    int Lost,
-    int Unsent,
+    int AcknowledgedRows,
+    int LostRows,
+    int UnreplicatedRows,
     double ReadOutage,
     int FailedReads,
     double MaxStaleness,
@@ -189,7 +194,8 @@ internal sealed record FailoverStats(
     {
         var culture = CultureInfo.InvariantCulture;
         var writes = string.Create(culture, $"no write for {WriteOutage:0.0} s | {FailedWrites} failed writes");
-        var rows = $"{Lost} of {Acknowledged} acknowledged rows lost, {Unsent} more of before the fault";
+        var rows =
+            $"{LostRows} of {AcknowledgedRows} acknowledged rows lost, {UnreplicatedRows} more of before the fault";
         var reads = string.Create(culture, $"no read for {ReadOutage:0.0} s | {FailedReads} failed reads");
         var age = string.Create(culture, $"stalest read {MaxStaleness:0.0} s");
         return $"| {fault.Replace('_', ' ')} | {writes} | {rows} | {reads} | {age} | {Errors} |";

@@ -25,10 +25,10 @@ public sealed class PatroniCluster : IAsyncDisposable
 
     public IReadOnlyList<PatroniHost> Hosts { get; }
 
-    /// <summary>Of PostgreSQL, on each host.</summary>
+    /// <summary>PostgreSQL's port on each host.</summary>
     public int Port { get; }
 
-    /// <summary>Of Patroni's health checks, on each host.</summary>
+    /// <summary>The port of Patroni's health checks on each host.</summary>
     public int RestPort { get; }
 
     /// <summary>
@@ -40,9 +40,14 @@ public sealed class PatroniCluster : IAsyncDisposable
         var patroni = PostgresPrograms.FindOnPath("patroni");
         var etcd = PostgresPrograms.FindOnPath("etcd");
         Assert.SkipWhen(patroni is null || etcd is null, "patroni and etcd are not on the PATH");
-        var (client, peer, port, restPort) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
+        var (etcdClientPort, etcdPeerPort, port, restPort) = (
+            Ports.Reserve(),
+            Ports.Reserve(),
+            Ports.Reserve(),
+            Ports.Reserve()
+        );
         var account = UnixAccount.ForDatabase();
-        var store = await GuardedProcess.StartAsync(
+        var etcdProcess = await GuardedProcess.StartAsync(
             GuardedProcess.CreateDirectory("dcp-test-etcd-"),
             account,
             "TERM",
@@ -50,24 +55,26 @@ public sealed class PatroniCluster : IAsyncDisposable
             [
                 etcd!,
                 "--data-dir=data",
-                // By the newer API, Patroni 3.0 gives the leader's lock back to a primary that thaws, and takes the new
-                // primary's rows away.
+                // With etcd's v3 API, Patroni 3.0 returns the leader lock to a frozen primary that resumes, which loses
+                // the new primary's rows.
                 "--enable-v2=true",
-                $"--listen-client-urls=http://127.0.0.1:{client}",
-                $"--advertise-client-urls=http://127.0.0.1:{client}",
-                $"--listen-peer-urls=http://127.0.0.1:{peer}",
-                $"--initial-advertise-peer-urls=http://127.0.0.1:{peer}",
-                $"--initial-cluster=default=http://127.0.0.1:{peer}",
+                $"--listen-client-urls=http://127.0.0.1:{etcdClientPort}",
+                $"--advertise-client-urls=http://127.0.0.1:{etcdClientPort}",
+                $"--listen-peer-urls=http://127.0.0.1:{etcdPeerPort}",
+                $"--initial-advertise-peer-urls=http://127.0.0.1:{etcdPeerPort}",
+                $"--initial-cluster=default=http://127.0.0.1:{etcdPeerPort}",
             ]
         );
         List<PatroniHost> hosts = [];
         PatroniCluster? cluster = null;
         try
         {
-            await WaitUntilAsync("etcd answers", () => Ports.IsListeningAsync(client));
+            await WaitUntilAsync("etcd answers", () => Ports.IsListeningAsync(etcdClientPort));
             foreach (var (i, name) in s_names.Index())
-                hosts.Add(await PatroniHost.StartAsync(patroni!, name, $"127.0.0.{11 + i}", port, restPort, client));
-            cluster = new PatroniCluster(store, [.. hosts], port, restPort);
+                hosts.Add(
+                    await PatroniHost.StartAsync(patroni!, name, $"127.0.0.{11 + i}", port, restPort, etcdClientPort)
+                );
+            cluster = new PatroniCluster(etcdProcess, [.. hosts], port, restPort);
             await cluster.WaitUntilHealthyAsync();
             await using var connection = await (await cluster.WaitForPrimaryAsync()).ConnectAsync();
             await connection.ExecuteAsync("create database app");
@@ -75,7 +82,7 @@ public sealed class PatroniCluster : IAsyncDisposable
         }
         catch
         {
-            await (cluster ?? new PatroniCluster(store, [.. hosts], port, restPort)).DisposeAsync();
+            await (cluster ?? new PatroniCluster(etcdProcess, [.. hosts], port, restPort)).DisposeAsync();
             throw;
         }
     }

@@ -46,7 +46,7 @@ public sealed class PatroniHost : IAsyncDisposable
 
     public string ConfigFile => Path.Combine(_process.Directory, "patroni.yml");
 
-    /// <summary>The last that Patroni and PostgreSQL have said.</summary>
+    /// <summary>The last log lines of Patroni and PostgreSQL.</summary>
     public string Log => string.Join('\n', File.ReadLines(Path.Combine(_process.Directory, "log")).TakeLast(20));
 
     internal static async Task<PatroniHost> StartAsync(
@@ -61,7 +61,7 @@ public sealed class PatroniHost : IAsyncDisposable
         var directory = GuardedProcess.CreateDirectory("dcp-test-patroni-");
         await File.WriteAllTextAsync(
             Path.Combine(directory, "patroni.yml"),
-            Config(directory, name, address, port, restPort, etcdPort)
+            FormatConfig(directory, name, address, port, restPort, etcdPort)
         );
         var process = await GuardedProcess.StartAsync(
             directory,
@@ -90,7 +90,7 @@ public sealed class PatroniHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Past all poolers, as the superuser.</summary>
+    /// <summary>Connects directly, as the superuser.</summary>
     public async Task<NpgsqlConnection> ConnectAsync(string database = "postgres")
     {
         NpgsqlConnection connection = new(
@@ -134,7 +134,7 @@ public sealed class PatroniHost : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    /// <summary>The keeper's children: Patroni is the one that is no <c>sleep</c>.</summary>
+    /// <summary>Finds Patroni among the supervisor script's children, which include <c>sleep</c>.</summary>
     private IEnumerable<int> GetPatroniPids() =>
         Processes
             .GetChildren(_process.Pid)
@@ -153,7 +153,14 @@ public sealed class PatroniHost : IAsyncDisposable
         );
 
     /// <summary>Nothing waits for the disk. Patroni's times are shorter than its defaults.</summary>
-    private static string Config(string directory, string name, string address, int port, int restPort, int etcdPort) =>
+    private static string FormatConfig(
+        string directory,
+        string name,
+        string address,
+        int port,
+        int restPort,
+        int etcdPort
+    ) =>
         $$"""
             scope: dcp
             name: {{name}}

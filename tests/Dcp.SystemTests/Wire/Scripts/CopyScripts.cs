@@ -5,13 +5,13 @@ namespace Dcp.SystemTests.Wire.Scripts;
 /// <summary>COPY in both directions, its errors, and messages that follow it.</summary>
 internal static class CopyScripts
 {
-    private static readonly string[] s_table = ["create table t(a int)"];
+    private static readonly string[] s_createTableSql = ["create table t(a int)"];
 
     internal static IReadOnlyDictionary<string, WireScript> All { get; } =
         new Dictionary<string, WireScript>
         {
             ["copy in with queries behind it"] = new(
-                [Query(s_table[0])],
+                [Query(s_createTableSql[0])],
                 [
                     Query("copy t from stdin"),
                     CopyData("1\n2\n"),
@@ -34,7 +34,7 @@ internal static class CopyScripts
                 Modes = WireScript.EveryMode,
             },
             ["copy in that the client gives up"] = new(
-                [Query(s_table[0])],
+                [Query(s_createTableSql[0])],
                 [
                     Query("copy t from stdin"),
                     CopyData("1\n"),
@@ -56,7 +56,7 @@ internal static class CopyScripts
                 Modes = WireScript.EveryMode,
             },
             ["copy in with data that is none"] = new(
-                [Query(s_table[0])],
+                [Query(s_createTableSql[0])],
                 [
                     Query("copy t from stdin"),
                     CopyData("1\nx\n"),
@@ -73,7 +73,7 @@ internal static class CopyScripts
                 Modes = WireScript.EveryMode,
             },
             ["copy in by the extended protocol with data that is none"] = new(
-                [Query(s_table[0]), Parse("c", "copy t from stdin"), Sync],
+                [Query(s_createTableSql[0]), Parse("c", "copy t from stdin"), Sync],
                 [Bind("c"), Execute, CopyData("x\n"), CopyData("2\n"), CopyDone, Sync],
                 [Query("select count(*) from t")],
                 [Bind("c"), Execute, CopyData("3\n"), CopyDone, Sync],
@@ -83,7 +83,7 @@ internal static class CopyScripts
                 Modes = WireScript.EveryMode,
             },
             ["copy in with a sync too early"] = new(
-                [Query(s_table[0]), Parse("c", "copy t from stdin"), Sync],
+                [Query(s_createTableSql[0]), Parse("c", "copy t from stdin"), Sync],
                 [Bind("c"), Execute, SyncInCopy, CopyData("3\n"), CopyDone, Sync],
                 [
                     Bind("c"),
@@ -103,7 +103,7 @@ internal static class CopyScripts
             },
             ["copy in with a sync too early, into a table whose trigger changes the session"] = new(
                 [
-                    Query(s_table[0]),
+                    Query(s_createTableSql[0]),
                     Query(
                         "create function f() returns trigger language plpgsql as 'begin perform set_config(''a.b'', ''c'', false); return new; end'"
                     ),
@@ -127,10 +127,10 @@ internal static class CopyScripts
                 [Query("select count(*) from t")]
             )
             {
-                Modes = WireScript.Sessions,
+                Modes = WireScript.SessionModeOnly,
             },
             ["copy in and something else"] = new(
-                [Query(s_table[0])],
+                [Query(s_createTableSql[0])],
                 [Query("copy t from stdin"), WaitFor(Dcp.Wire.BackendCode.CopyInResponse)],
                 [CopyData("1\n"), Message('P', "\0select 1\0\0\0"), WaitFor(Dcp.Wire.BackendCode.ReadyForQuery)],
                 [Query("select 1")],
@@ -144,7 +144,7 @@ internal static class CopyScripts
             ["copy in within a transaction"] = new(
                 [
                     Query("begin"),
-                    Query(s_table[0]),
+                    Query(s_createTableSql[0]),
                     Query("copy t from stdin"),
                     CopyData("1\n"),
                     CopyDone,

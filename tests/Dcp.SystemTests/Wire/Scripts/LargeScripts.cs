@@ -3,18 +3,18 @@ using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
-/// <summary>Eight megabytes both ways, more requests behind them.</summary>
+/// <summary>Messages of eight megabytes in both directions, followed by further requests.</summary>
 internal static class LargeScripts
 {
     private const int Size = 8 * 1024 * 1024;
 
-    private static readonly string s_text = string.Concat(
+    private static readonly string s_largeText = string.Concat(
         Enumerable.Range(0, Size / 8).Select(n => n.ToString("x8", CultureInfo.InvariantCulture))
     );
 
     private static readonly string[] s_values = [.. Enumerable.Repeat("1", 20_000)];
 
-    private static readonly string s_parameters = string.Join(
+    private static readonly string s_placeholders = string.Join(
         ',',
         Enumerable.Range(1, s_values.Length).Select(n => $"${n.ToString(CultureInfo.InvariantCulture)}::int")
     );
@@ -23,18 +23,18 @@ internal static class LargeScripts
         new Dictionary<string, WireScript>
         {
             ["a long query and a long row"] = new(
-                [Query($"select '{s_text}'"), Query("select 1"), Parse("", "select 2"), Bind(""), Execute, Sync],
-                [Query($"select length('{s_text}'); selekt"), Query("select 3")],
+                [Query($"select '{s_largeText}'"), Query("select 1"), Parse("", "select 2"), Bind(""), Execute, Sync],
+                [Query($"select length('{s_largeText}'); selekt"), Query("select 3")],
                 [Query($"select repeat('x', {Size}), repeat('y', {Size})"), Query("select 4")]
             )
             {
                 Modes = WireScript.EveryMode,
             },
             ["a long statement without a name, run later"] = new(
-                [Parse("", $"select $1, length('{s_text[..100_000]}')"), Sync],
+                [Parse("", $"select $1, length('{s_largeText[..100_000]}')"), Sync],
                 [Bind("", "one"), Execute, Sync],
                 [Describe(""), Bind("", "two"), Execute, Sync],
-                [Parse("", $"select length('{s_text[..50_000]}')"), Bind(""), Execute, Sync],
+                [Parse("", $"select length('{s_largeText[..50_000]}')"), Bind(""), Execute, Sync],
                 [Bind(""), Execute, Sync],
                 [Query("select 1")],
                 [Bind(""), Execute, Sync]
@@ -43,7 +43,7 @@ internal static class LargeScripts
                 Modes = WireScript.EveryMode,
             },
             ["one that is too long to be kept"] = new(
-                [Parse("", $"select $1, length('{s_text}{s_text}{s_text}')"), Sync],
+                [Parse("", $"select $1, length('{s_largeText}{s_largeText}{s_largeText}')"), Sync],
                 [Bind("", "one"), Execute, Sync],
                 [Parse("", "select 3"), Sync],
                 [Bind(""), Execute, Sync]
@@ -54,7 +54,7 @@ internal static class LargeScripts
             ["a long parameter and a long statement"] = new(
                 [
                     Parse("a", "select $1::text, length($1)"),
-                    Bind("a", s_text),
+                    Bind("a", s_largeText),
                     DescribePortal,
                     Execute,
                     Bind("a", "short"),
@@ -62,15 +62,15 @@ internal static class LargeScripts
                     Sync,
                 ],
                 [
-                    Parse("b", $"select length('{s_text}')"),
+                    Parse("b", $"select length('{s_largeText}')"),
                     Bind("b"),
                     Execute,
-                    Bind("a", s_text),
+                    Bind("a", s_largeText),
                     Execute,
                     Sync,
                     Query("select 1"),
                 ],
-                [Parse("", $"select length('{s_text}')"), Bind(""), Execute, Sync],
+                [Parse("", $"select length('{s_largeText}')"), Bind(""), Execute, Sync],
                 [Bind("b"), Execute, Sync]
             )
             {
@@ -78,7 +78,7 @@ internal static class LargeScripts
             },
             // The pooler asks the next server for the description again, without an effect on the client.
             ["more parameters than are described in short"] = new(
-                [Parse("p", $"select coalesce({s_parameters})"), Describe("p"), Sync],
+                [Parse("p", $"select coalesce({s_placeholders})"), Describe("p"), Sync],
                 [Bind("p", s_values), Execute, Sync],
                 [Bind("p"), Execute, Sync, Query("select 1")]
             )
@@ -89,7 +89,7 @@ internal static class LargeScripts
                 [Query("create table t(a text)")],
                 [
                     Query("copy t from stdin"),
-                    CopyData(s_text + "\n" + s_text + "\n"),
+                    CopyData(s_largeText + "\n" + s_largeText + "\n"),
                     CopyDone,
                     Query("select count(*), sum(length(a)) from t"),
                 ],

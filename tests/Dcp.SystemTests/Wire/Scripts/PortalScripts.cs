@@ -6,14 +6,14 @@ namespace Dcp.SystemTests.Wire.Scripts;
 /// <summary>Portals: row limits, names, formats, Describe and Close.</summary>
 internal static class PortalScripts
 {
-    private const string Rows = "select g from generate_series(1, 7) g";
+    private const string SevenRowsSql = "select g from generate_series(1, 7) g";
 
     internal static IReadOnlyDictionary<string, WireScript> All { get; } =
         new Dictionary<string, WireScript>
         {
             ["a portal is read in portions"] = new(
                 [
-                    Parse("s", Rows),
+                    Parse("s", SevenRowsSql),
                     Bind("s"),
                     DescribePortal,
                     ExecutePortal("", 3),
@@ -30,7 +30,7 @@ internal static class PortalScripts
             },
             ["a portal outlives a sync within a transaction"] = new(
                 [Query("begin")],
-                [Parse("s", Rows), BindPortal("p", "s"), ExecutePortal("p", 2), Sync],
+                [Parse("s", SevenRowsSql), BindPortal("p", "s"), ExecutePortal("p", 2), Sync],
                 [ExecutePortal("p", 2), Sync],
                 [DescribeNamedPortal("p"), ExecutePortal("p", 2), Flush, Sync],
                 [BindPortal("p", "s"), Sync],
@@ -73,14 +73,20 @@ internal static class PortalScripts
                 Modes = WireScript.EveryMode,
             },
             ["a statement that is closed takes its portals with it, or not"] = new(
-                [Parse("s", Rows), BindPortal("p", "s"), Close("s"), ExecutePortal("p", 1), Sync],
+                [Parse("s", SevenRowsSql), BindPortal("p", "s"), Close("s"), ExecutePortal("p", 1), Sync],
                 [Bind("s"), Sync]
             )
             {
                 Modes = WireScript.EveryMode,
             },
             ["a portal reads on after flush"] = new(
-                [Parse("s", Rows), Bind("s"), ExecutePortal("", 2), Flush, WaitFor(BackendCode.PortalSuspended)],
+                [
+                    Parse("s", SevenRowsSql),
+                    Bind("s"),
+                    ExecutePortal("", 2),
+                    Flush,
+                    WaitFor(BackendCode.PortalSuspended),
+                ],
                 [ExecutePortal("", 2), Flush, WaitFor(BackendCode.PortalSuspended)],
                 [Execute, Flush, WaitFor(BackendCode.CommandComplete)],
                 [Sync]
@@ -105,7 +111,7 @@ internal static class PortalScripts
             ["formats of parameters and results"] = new(
                 [
                     Parse("s", "select $1::int, $2::text, null::int"),
-                    BindFormats(
+                    BindWithFormats(
                         "s",
                         [1, 0],
                         [
@@ -119,7 +125,7 @@ internal static class PortalScripts
                     Sync,
                 ],
                 [
-                    BindFormats(
+                    BindWithFormats(
                         "s",
                         [1],
                         [
@@ -132,9 +138,9 @@ internal static class PortalScripts
                     Execute,
                     Sync,
                 ],
-                [BindFormats("s", [], [null, null], [0]), Execute, Sync],
+                [BindWithFormats("s", [], [null, null], [0]), Execute, Sync],
                 [
-                    BindFormats(
+                    BindWithFormats(
                         "s",
                         [1, 0],
                         [
@@ -147,7 +153,7 @@ internal static class PortalScripts
                     Sync,
                 ],
                 [
-                    BindFormats(
+                    BindWithFormats(
                         "s",
                         [1, 0, 1],
                         [
@@ -160,7 +166,7 @@ internal static class PortalScripts
                     Sync,
                 ],
                 [
-                    BindFormats(
+                    BindWithFormats(
                         "s",
                         [2, 0],
                         [
@@ -172,13 +178,13 @@ internal static class PortalScripts
                     Execute,
                     Sync,
                 ],
-                [BindFormats("s", [], [null, null], [0, 0]), Execute, Sync]
+                [BindWithFormats("s", [], [null, null], [0, 0]), Execute, Sync]
             )
             {
                 Modes = WireScript.EveryMode,
             },
             ["a cursor of SQL is a portal"] = new(
-                [Query("begin"), Query($"declare c cursor for {Rows}"), Query("fetch 2 from c")],
+                [Query("begin"), Query($"declare c cursor for {SevenRowsSql}"), Query("fetch 2 from c")],
                 [
                     DescribeNamedPortal("c"),
                     ExecutePortal("c", 2),

@@ -214,7 +214,7 @@ internal static class ResetScripts
             )
             {
                 User = "postgres",
-                Startup = [new("role", "trust_user")],
+                StartupParameters = [new("role", "trust_user")],
             },
             ["no role in place of the one from the start"] = new(
                 [Query("set role none")],
@@ -258,7 +258,7 @@ internal static class ResetScripts
             )
             {
                 User = "postgres",
-                Startup = [new("role", "trust_user")],
+                StartupParameters = [new("role", "trust_user")],
             },
             ["roles and more in one message"] = new(
                 [Query("set role none; reset role; show role")],
@@ -271,7 +271,7 @@ internal static class ResetScripts
             )
             {
                 User = "postgres",
-                Startup = [new("role", "trust_user")],
+                StartupParameters = [new("role", "trust_user")],
             },
             ["another session's user in place of the role from the start"] = new(
                 [Query("set session authorization trust_user")],
@@ -294,10 +294,10 @@ internal static class ResetScripts
             )
             {
                 User = "postgres",
-                Startup = [new("role", "trust_user")],
+                StartupParameters = [new("role", "trust_user")],
             },
         };
 
     private static WireScript WithStartupParameters(params Action<System.Buffers.IBufferWriter<byte>>[][] steps) =>
-        new(steps) { Startup = s_startupParameters };
+        new(steps) { StartupParameters = s_startupParameters };
 }

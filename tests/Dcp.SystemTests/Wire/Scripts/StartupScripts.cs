@@ -17,7 +17,7 @@ internal static class StartupScripts
         new("work_mem", "11MB"),
     ];
 
-    private static readonly string[] s_names =
+    private static readonly string[] s_settingNames =
     [
         "timezone",
         "datestyle",
@@ -34,28 +34,28 @@ internal static class StartupScripts
         {
             ["nothing is asked for"] = new([Query("select 1")]) { Modes = WireScript.EveryMode },
             ["parameters of every kind"] = new(
-                [.. s_names.Select(name => Query($"show {name}"))],
-                [.. s_names.Select(name => Query($"show {name}"))]
+                [.. s_settingNames.Select(name => Query($"show {name}"))],
+                [.. s_settingNames.Select(name => Query($"show {name}"))]
             )
             {
                 Modes = WireScript.EveryMode,
-                Startup = s_startupParameters,
+                StartupParameters = s_startupParameters,
             },
             ["parameters are kept by reset all"] = new(
                 [Query("set timezone = 'UTC'; set work_mem = '12MB'")],
                 [Query("reset all")],
-                [.. s_names.Select(name => Query($"show {name}"))]
+                [.. s_settingNames.Select(name => Query($"show {name}"))]
             )
             {
-                Startup = s_startupParameters,
+                StartupParameters = s_startupParameters,
             },
             ["parameters are kept by discard all"] = new(
                 [Query("set timezone = 'UTC'; set work_mem = '12MB'")],
                 [Query("discard all")],
-                [.. s_names.Select(name => Query($"show {name}"))]
+                [.. s_settingNames.Select(name => Query($"show {name}"))]
             )
             {
-                Startup = s_startupParameters,
+                StartupParameters = s_startupParameters,
             },
             ["parameters are kept by reset"] = new(
                 [Query("set timezone = 'UTC'")],
@@ -69,7 +69,7 @@ internal static class StartupScripts
                 [Query("show work_mem")]
             )
             {
-                Startup = s_startupParameters,
+                StartupParameters = s_startupParameters,
             },
             ["parameters are kept in a transaction that resets"] = new(
                 [Query("begin"), Query("set timezone = 'UTC'"), Query("reset all"), Query("rollback")],
@@ -77,7 +77,7 @@ internal static class StartupScripts
                 [Query("show work_mem")]
             )
             {
-                Startup = s_startupParameters,
+                StartupParameters = s_startupParameters,
             },
             ["options in all their forms"] = new(
                 [
@@ -98,7 +98,7 @@ internal static class StartupScripts
                 ]
             )
             {
-                Startup =
+                StartupParameters =
                 [
                     new(
                         "options",
@@ -113,7 +113,7 @@ internal static class StartupScripts
                 Query("show log_statement_stats"),
             ])
             {
-                Startup = [new("options", "-S 2048 -fs -f n -t pl")],
+                StartupParameters = [new("options", "-S 2048 -fs -f n -t pl")],
                 User = "postgres",
             },
             ["options that mean nothing, and a backslash at the end"] = new([
@@ -121,16 +121,16 @@ internal static class StartupScripts
                 Query("show log_statement"),
             ])
             {
-                Startup = [new("options", @"-nET -v 3 -r file -D . -d2 -c work_mem=5MB\ --")],
+                StartupParameters = [new("options", @"-nET -v 3 -r file -D . -d2 -c work_mem=5MB\ --")],
                 User = "postgres",
             },
             ["a word behind the end of the options"] = new([Query("show work_mem")])
             {
-                Startup = [new("options", "-- -c work_mem=5MB")],
+                StartupParameters = [new("options", "-- -c work_mem=5MB")],
             },
             ["a parameter of the packet wins over options"] = new([Query("show work_mem"), Query("show timezone")])
             {
-                Startup =
+                StartupParameters =
                 [
                     new("work_mem", "11MB"),
                     new("options", "-c work_mem=12MB -c timezone=UTC"),
@@ -139,7 +139,7 @@ internal static class StartupScripts
             },
             ["empty values"] = new([Query("show application_name"), Query("show search_path")])
             {
-                Startup = [new("application_name", ""), new("options", "")],
+                StartupParameters = [new("application_name", ""), new("options", "")],
             },
             ["the database is the user's when none is named"] = new([Query("select current_database()")])
             {
@@ -153,7 +153,7 @@ internal static class StartupScripts
                 Query("show standard_conforming_strings"),
             ])
             {
-                Startup =
+                StartupParameters =
                 [
                     new("work_mem", "2048"),
                     new("datestyle", "iso,dmy"),
@@ -163,7 +163,7 @@ internal static class StartupScripts
             },
             ["options of the protocol"] = new([Query("select 1")])
             {
-                Startup = [new("_pq_.one", "x"), new("_pq_.two", "y"), new("timezone", "UTC")],
+                StartupParameters = [new("_pq_.one", "x"), new("_pq_.two", "y"), new("timezone", "UTC")],
             },
         };
 }

@@ -4,11 +4,11 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Workload.Example;
 
-/// <summary>Clients that count: one moves a unit from a counter to another, and looks at a third.</summary>
+/// <summary>An example workload. Each cycle moves a unit from one counter to another, and may read a third.</summary>
 internal sealed class CountersWorkload : IWorkload
 {
-    private const string Counters = "counters";
-    private const string ReadFrequency = "look_freq";
+    private const string CountersArgument = "counters";
+    private const string ReadFrequencyArgument = "look_freq";
 
     private static readonly Statement Add = new(
         "UPDATE counters SET value = value + $2 WHERE id = $1",
@@ -22,10 +22,10 @@ internal sealed class CountersWorkload : IWorkload
     public string Description => "counters: move a unit from one to another";
 
     public IReadOnlyList<WorkloadArgument> Arguments { get; } =
-    [WorkloadArgument.Number(ReadFrequency, 50, 0, 100, "percent of cycles that also read a counter")];
+    [WorkloadArgument.Number(ReadFrequencyArgument, 50, 0, 100, "percent of cycles that also read a counter")];
 
     public IReadOnlyList<WorkloadArgument> InitArguments { get; } =
-    [WorkloadArgument.Number(Counters, 100, 2, 1_000_000, "rows in counters"), TableInitializer.Fresh];
+    [WorkloadArgument.Number(CountersArgument, 100, 2, 1_000_000, "rows in counters"), TableInitializer.FreshFlag];
 
     public IReadOnlyList<string> Operations { get; } = ["move", "look"];
 
@@ -36,8 +36,8 @@ internal sealed class CountersWorkload : IWorkload
         IProgress<string> progress,
         CancellationToken cancellation
     ) =>
-        new Initializer(connection, dialect, progress, arguments.GetLong(Counters)).RunAsync(
-            arguments.IsSet(TableInitializer.FreshName),
+        new Initializer(connection, dialect, progress, arguments.GetLong(CountersArgument)).RunAsync(
+            arguments.IsSet(TableInitializer.FreshFlagName),
             cancellation
         );
 
@@ -50,7 +50,7 @@ internal sealed class CountersWorkload : IWorkload
     )
     {
         await using NpgsqlCommand count = new("SELECT count(*) FROM counters", connection);
-        return new Run((long)(await count.ExecuteScalarAsync(cancellation))!, arguments.GetInt(ReadFrequency));
+        return new Run((long)(await count.ExecuteScalarAsync(cancellation))!, arguments.GetInt(ReadFrequencyArgument));
     }
 
     public Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(
@@ -98,7 +98,7 @@ internal sealed class CountersWorkload : IWorkload
 
     private sealed class Run(long counters, int readFrequency) : IWorkloadRun
     {
-        public IWorkloadClient CreateClient(int number, Random random, TimeProvider time) =>
+        public IWorkloadClient CreateClient(int clientNumber, Random random, TimeProvider time) =>
             new Client(counters, readFrequency, random);
     }
 
@@ -107,23 +107,23 @@ internal sealed class CountersWorkload : IWorkload
         public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
         {
             stop.ThrowIfCancellationRequested();
-            var reads = random.Next(100) < readFrequency;
-            return new([new("move", MoveAsync, IsExplicit: true), new("look", reads ? ReadCounterAsync : null)]);
+            var shouldRead = random.Next(100) < readFrequency;
+            return new([new("move", MoveAsync, IsExplicit: true), new("look", shouldRead ? ReadCounterAsync : null)]);
         }
 
         private async Task MoveAsync(WorkloadConnection connection, CancellationToken cancellation)
         {
             var add = await connection.GetCommandAsync(Add, cancellation);
-            await add.Set(0, AnyCounter()).Set(1, 1L).ExecuteNonQueryAsync(cancellation);
-            await add.Set(0, AnyCounter()).Set(1, -1L).ExecuteNonQueryAsync(cancellation);
+            await add.SetParameter(0, PickCounterId()).SetParameter(1, 1L).ExecuteNonQueryAsync(cancellation);
+            await add.SetParameter(0, PickCounterId()).SetParameter(1, -1L).ExecuteNonQueryAsync(cancellation);
         }
 
         private async Task ReadCounterAsync(WorkloadConnection connection, CancellationToken cancellation)
         {
             var read = await connection.GetCommandAsync(Read, cancellation);
-            await read.Set(0, AnyCounter()).ExecuteNonQueryAsync(cancellation);
+            await read.SetParameter(0, PickCounterId()).ExecuteNonQueryAsync(cancellation);
         }
 
-        private long AnyCounter() => random.NextInt64(1, counters + 1);
+        private long PickCounterId() => random.NextInt64(1, counters + 1);
     }
 }

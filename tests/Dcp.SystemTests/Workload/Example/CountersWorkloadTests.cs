@@ -22,19 +22,19 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
         await Counters.InitializeAsync(
             setup.Connection,
             Dialect.PostgreSql,
-            Default(Counters.InitArguments),
+            GetDefaults(Counters.InitArguments),
             new Progress<string>(),
             TestContext.Current.CancellationToken
         );
         var run = await Counters.OpenAsync(
             setup.Connection,
             Dialect.PostgreSql,
-            Default(Counters.Arguments),
+            GetDefaults(Counters.Arguments),
             autocommit: true,
             TestContext.Current.CancellationToken
         );
 
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(number => RunScenarioAsync(connections, run, number)));
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(number => RunClientAsync(connections, run, number)));
 
         Assert.NotEqual("0", await setup.Connection.ScalarAsync("select count(*) from counters where value <> 0"));
         var intact = Assert.Single(
@@ -49,7 +49,7 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
         Assert.Equal((1, "5"), (broken.ViolatingRows, Assert.Single(broken.Examples)));
     }
 
-    private static async Task RunScenarioAsync(ConnectionFactory connections, IWorkloadRun run, int number)
+    private static async Task RunClientAsync(ConnectionFactory connections, IWorkloadRun run, int number)
     {
         Random random = new(number);
         var client = run.CreateClient(number, random, TimeProvider.System);
@@ -78,6 +78,6 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
         }
     }
 
-    private static WorkloadArguments Default(IReadOnlyList<WorkloadArgument> known) =>
+    private static WorkloadArguments GetDefaults(IReadOnlyList<WorkloadArgument> known) =>
         WorkloadArguments.Validate(known, new Dictionary<string, string>());
 }

@@ -15,7 +15,7 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
     public async Task All_transactions_run_together_and_leave_consistent_data(bool prepare, bool autocommit)
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "flights", ("flights", "300"));
-        var result = await RunAsync(uri, prepare, autocommit, All(100));
+        var result = await RunAsync(uri, prepare, autocommit, ArgumentsWithFrequency(100));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
         Assert.Empty(result.Errors);
@@ -96,21 +96,21 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
     )]
     [InlineData("seat counts are between 0 and 1,000,000,000", 50, "update seat_inventory set seats_available = -1")]
     [InlineData("prices are greater than 0", 50, "update flight_prices set price_usd = 0")]
-    public async Task Verification_counts_and_names_damaged_rows(string claim, int wrong, string damage)
+    public async Task Verification_counts_and_names_damaged_rows(string invariant, int violatingRows, string damageSql)
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "flights", ("flights", "50"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
-        await connection.ExecuteAsync(damage);
+        await connection.ExecuteAsync(damageSql);
         var found = Assert.Single(
             await WorkloadVerification.RunAsync("flights", uri, TestContext.Current.CancellationToken),
             c => c.ViolatingRows > 0
         );
 
-        Assert.Equal((claim, wrong), (found.Invariant, found.ViolatingRows));
-        Assert.Equal(Math.Min(wrong, 5), found.Examples.Count);
+        Assert.Equal((invariant, violatingRows), (found.Invariant, found.ViolatingRows));
+        Assert.Equal(Math.Min(violatingRows, 5), found.Examples.Count);
     }
 
-    private static Dictionary<string, string> All(int frequency) =>
+    private static Dictionary<string, string> ArgumentsWithFrequency(int frequency) =>
         (
             (string[])
                 [
@@ -143,7 +143,7 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
                 Connections = 8,
                 Iterations = 80,
                 Workers = 2,
-                Prepare = prepare,
+                PreparesStatements = prepare,
                 Autocommit = autocommit,
                 Launcher = new InProcessLauncher(),
             },

@@ -16,7 +16,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_transaction_that_pgbench_is_known_for_runs_as_it_does_there(bool prepare)
+    public async Task The_pgbench_TPC_B_script_runs_and_keeps_balances_consistent(bool prepare)
     {
         var database = await postgres.CreateDatabaseAsync();
         (
@@ -32,7 +32,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
                 database,
             ])
         ).EnsureSuccess();
-        var script = Write(
+        var script = WriteScript(
             "tpcb.sql",
             """
             \set aid random(1, 100000 * :scale)
@@ -50,7 +50,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         );
         var result = await RunAsync(
             script,
-            Uri(database, Users.Admin),
+            GetUri(database, Users.Admin),
             connections: 6,
             iterations: 120,
             prepare: prepare
@@ -77,8 +77,8 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         await connection.ExecuteAsync("create table once (n int unique deferrable initially deferred)");
 
         var result = await RunAsync(
-            Write("once.sql", "INSERT INTO once VALUES (1);"),
-            Uri(database, Users.Admin),
+            WriteScript("once.sql", "INSERT INTO once VALUES (1);"),
+            GetUri(database, Users.Admin),
             connections: 1,
             iterations: 3,
             autocommit: false
@@ -89,12 +89,12 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_script_leaves_what_pgbench_leaves()
+    public async Task A_script_writes_the_same_rows_as_under_pgbench()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("create table kept (line int, what text)");
-        var script = Write(
+        var script = WriteScript(
             "same.sql",
             """
             -- comments; do not count
@@ -142,7 +142,11 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
             "select string_agg(line || ' ' || what, E'\\n' order by line) from kept"
         );
         await connection.ExecuteAsync("truncate kept");
-        var result = await RunAsync(script, Uri(database, Users.Admin), arguments: [("scale", "3"), ("word", "7.25")]);
+        var result = await RunAsync(
+            script,
+            GetUri(database, Users.Admin),
+            arguments: [("scale", "3"), ("word", "7.25")]
+        );
 
         Assert.Empty(result.Errors);
         Assert.Equal(
@@ -157,7 +161,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("create table kept (n int)");
-        var script = Write(
+        var script = WriteScript(
             "sync.sql",
             """
             \startpipeline
@@ -171,7 +175,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
             """
         );
 
-        var result = await RunAsync(script, Uri(database, Users.Admin), iterations: 1);
+        var result = await RunAsync(script, GetUri(database, Users.Admin), iterations: 1);
 
         Assert.Equal("22012", Assert.Single(result.Errors).SqlState);
         Assert.Equal("1, 3", await connection.ScalarAsync("select string_agg(n::text, ', ' order by n) from kept"));
@@ -185,11 +189,11 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         await connection.ExecuteAsync(
             "create table drawn (client int, what text, number bigint); grant all on drawn to public"
         );
-        var often = Write(
+        var often = WriteScript(
             "often.sql",
             "\\set n random(1, 1000000)\ninsert into drawn values (:client_id, 'often', :n);"
         );
-        var seldom = Write(
+        var seldom = WriteScript(
             "seldom.sql",
             "\\set n random_zipfian(1, 1000, 1.5)\ninsert into drawn values (:client_id, 'seldom', :n);"
         );
@@ -198,7 +202,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         {
             var result = await RunAsync(
                 $"{often}@9,{seldom}",
-                Uri(database),
+                GetUri(database),
                 connections: 4,
                 iterations: 200,
                 workers: 2,
@@ -227,8 +231,11 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         await connection.ExecuteAsync(
             "create table once (n int primary key); insert into once values (5); grant all on once to public"
         );
-        var script = Write("once.sql", "\\set n random(1, 10)\nbegin;\nselect 1;\ninsert into once values (:n);\nend;");
-        var result = await RunAsync(script, Uri(database), connections: 1, iterations: 60);
+        var script = WriteScript(
+            "once.sql",
+            "\\set n random(1, 10)\nbegin;\nselect 1;\ninsert into once values (:n);\nend;"
+        );
+        var result = await RunAsync(script, GetUri(database), connections: 1, iterations: 60);
 
         Assert.Null(result.Partial);
         Assert.Equal("23505", Assert.Single(result.Errors).SqlState);
@@ -238,12 +245,12 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_is_a_cycle_of_its_files_and_reports_how_its_data_is_made_and_checked()
+    public async Task A_directory_runs_its_files_as_a_cycle_with_init_and_verify_scripts()
     {
         var database = await postgres.CreateDatabaseAsync();
         var shop = Path.Combine(_directory, "shop");
         Directory.CreateDirectory(shop);
-        Write(
+        WriteScript(
             "shop/init.sql",
             """
             DROP TABLE IF EXISTS orders;
@@ -252,11 +259,11 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
             INSERT INTO orders (client, paid) SELECT -1, true FROM generate_series(1, :rows::int);
             """
         );
-        Write("shop/10-order.sql", "INSERT INTO orders (client) VALUES (:client_id) RETURNING id \\gset\n");
-        Write("shop/20-pay.sql", "UPDATE orders SET paid = true WHERE id = :id;");
-        Write("shop/verify.sql", "-- every order is paid\nSELECT id, client FROM orders WHERE NOT paid;");
-        await WorkloadDatabase.InitAsync(shop, Uri(database), ("scale", "3"));
-        var result = await RunAsync(shop, Uri(database), connections: 3, iterations: 30);
+        WriteScript("shop/10-order.sql", "INSERT INTO orders (client) VALUES (:client_id) RETURNING id \\gset\n");
+        WriteScript("shop/20-pay.sql", "UPDATE orders SET paid = true WHERE id = :id;");
+        WriteScript("shop/verify.sql", "-- every order is paid\nSELECT id, client FROM orders WHERE NOT paid;");
+        await WorkloadDatabase.InitAsync(shop, GetUri(database), ("scale", "3"));
+        var result = await RunAsync(shop, GetUri(database), connections: 3, iterations: 30);
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
         Assert.Equal("shop", result.Workload);
@@ -271,7 +278,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         {
             var checks = await WorkloadVerification.RunAsync(
                 shop,
-                Uri(database),
+                GetUri(database),
                 TestContext.Current.CancellationToken
             );
             Assert.Equal("every order is paid", Assert.Single(checks).Invariant);
@@ -282,9 +289,9 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task Steps_after_a_failed_one_are_skipped_in_its_cycle()
     {
-        var first = Write("first.sql", "\\set n random(0, 1)\nselect 1 / :n::int as one \\gset");
-        var then = Write("then.sql", "select :one;");
-        var result = await RunAsync($"{first}+{then}", Uri("app"), iterations: 40);
+        var first = WriteScript("first.sql", "\\set n random(0, 1)\nselect 1 / :n::int as one \\gset");
+        var second = WriteScript("then.sql", "select :one;");
+        var result = await RunAsync($"{first}+{second}", GetUri("app"), iterations: 40);
 
         var failed = Assert.Single(result.Errors).Count;
         Assert.Equal("22012", result.Errors[0].SqlState);
@@ -304,9 +311,9 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [InlineData("\\set a -1\n\\sleep :a\nselect 1;", "2: invalid sleep time -1")]
     public async Task An_error_in_a_script_ends_the_run_and_names_the_line(string text, string expectedError)
     {
-        var script = Write("wrong.sql", text);
+        var script = WriteScript("wrong.sql", text);
         var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
-            RunAsync(script, Uri("app"), iterations: 3)
+            RunAsync(script, GetUri("app"), iterations: 3)
         );
 
         Assert.Contains($"{script}:{expectedError}", failed.Message, StringComparison.Ordinal);
@@ -315,9 +322,9 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task A_script_that_begins_transactions_is_not_run_inside_of_another()
     {
-        var script = Write("begins.sql", "begin;\nselect 1;\nend;");
+        var script = WriteScript("begins.sql", "begin;\nselect 1;\nend;");
         var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
-            RunAsync(script, Uri("app"), autocommit: false)
+            RunAsync(script, GetUri("app"), autocommit: false)
         );
 
         Assert.EndsWith(
@@ -353,10 +360,10 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         string expectedError
     )
     {
-        var script = Write(name, text);
+        var script = WriteScript(name, text);
         var result = await Tool.RunAsync(
-            await DcpBinary.PathAsync(),
-            ["workload", verb, script, "--uri", Uri("app"), .. (string[])(verb == "run" ? ["-i", "1"] : [])]
+            await DcpBinary.GetPathAsync(),
+            ["workload", verb, script, "--uri", GetUri("app"), .. (string[])(verb == "run" ? ["-i", "1"] : [])]
         );
 
         Assert.Contains(
@@ -370,8 +377,8 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task The_list_shows_what_a_script_needs()
     {
-        var script = Write("a.sql", "\\set b :a * :scale\nselect :b;");
-        var list = await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", "list", script]);
+        var script = WriteScript("a.sql", "\\set b :a * :scale\nselect :b;");
+        var list = await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", "list", script]);
 
         Assert.Matches("(?m)^a +required +any text or number +variable :a at .*a.sql:1$", list.EnsureSuccess().Output);
         Assert.Matches("(?m)^scale +1 +1 to 2147483647 ", list.Output);
@@ -402,7 +409,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
                 Connections = connections,
                 Iterations = iterations,
                 Workers = workers,
-                Prepare = prepare,
+                PreparesStatements = prepare,
                 Autocommit = autocommit,
                 Launcher = new InProcessLauncher(),
             },
@@ -410,10 +417,10 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
             TestContext.Current.CancellationToken
         );
 
-    private string Uri(string database, string user = Users.Scram) =>
+    private string GetUri(string database, string user = Users.Scram) =>
         FlightsFixture.GetUri(postgres.Port, database, user);
 
-    private string Write(string name, string text)
+    private string WriteScript(string name, string text)
     {
         var path = Path.Combine(_directory, name);
         File.WriteAllText(path, text);

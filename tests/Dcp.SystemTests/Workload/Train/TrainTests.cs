@@ -24,7 +24,7 @@ public sealed class TrainTests(PostgresFixture postgres)
     [MemberData(nameof(Variants))]
     public async Task Events_are_consistent_after_many_clients_moved_them(string name)
     {
-        // They meet on the same rows, but not so often that one of them gives up.
+        // With this many events, clients conflict, but not so often that one runs out of retries.
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, name, ("events", "2000"));
         var result = await RunAsync(name, uri, connections: 6, iterations: 120);
         var variant = TrainVariant.All.Single(v => v.Name == name);
@@ -94,7 +94,7 @@ public sealed class TrainTests(PostgresFixture postgres)
     [Theory]
     [InlineData("false")]
     [InlineData("true")]
-    public async Task Clients_wait_for_each_others_rows_and_repeat_unless_they_skip_them(string skipLocked)
+    public async Task Row_conflicts_cause_retries_unless_skip_locked_is_set(string skipLocked)
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "400"));
         var result = await RunAsync(
@@ -110,8 +110,8 @@ public sealed class TrainTests(PostgresFixture postgres)
         Assert.Equal(skipLocked == "false", result.Retries > 20);
 
         // As many events end as are added: without that there would be 200 x 11.5 more.
-        var left = await connection.ScalarAsync("select count(*) from events_text");
-        Assert.InRange(int.Parse(left!, System.Globalization.CultureInfo.InvariantCulture), 200, 1200);
+        var remainingEvents = await connection.ScalarAsync("select count(*) from events_text");
+        Assert.InRange(int.Parse(remainingEvents!, System.Globalization.CultureInfo.InvariantCulture), 200, 1200);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         );
         for (var killed = 0; killed < 4 && !run.IsCompleted; )
         {
-            // One at a time, wherever it is: in a statement, thinking, or committing.
+            // Terminates one backend at a time, at any point of its transaction.
             killed += int.Parse(
                 (
                     await connection.ScalarAsync(
@@ -147,12 +147,12 @@ public sealed class TrainTests(PostgresFixture postgres)
     [Theory]
     [InlineData("pgbouncer")]
     [InlineData("dcp")]
-    public async Task Events_are_consistent_after_a_pooler_dealt_few_servers_to_many_clients(string peer)
+    public async Task Events_are_consistent_through_a_pooler_with_few_servers(string poolerName)
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb-manual", ("events", "300"));
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pool_mode", "transaction"));
         await using var pooler = await (
-            peer == "dcp" ? DcpProcess.StartAsync(config) : PgBouncerProcess.StartAsync(config)
+            poolerName == "dcp" ? DcpProcess.StartAsync(config) : PgBouncerProcess.StartAsync(config)
         );
         var result = await RunAsync(
             "train-jsonb-manual",
@@ -175,7 +175,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         var uri = FlightsFixture.GetUri(server.Port, "app");
         await WorkloadDatabase.InitAsync("train-text", uri, ("events", "200"));
         using CancellationTokenSource stop = new();
-        RestartOnce crash = new(server, connections: 8, stop) { Kills = true };
+        RestartOnce crash = new(server, connections: 8, stop) { KillsServer = true };
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
             CreateEndlessOptions("train-text", uri, connections: 8),
             crash,
@@ -280,7 +280,7 @@ public sealed class TrainTests(PostgresFixture postgres)
                 Iterations = iterations,
                 Workers = 2,
                 Seed = 1,
-                Prepare = prepare,
+                PreparesStatements = prepare,
                 Autocommit = autocommit,
                 Launcher = new InProcessLauncher(),
             },

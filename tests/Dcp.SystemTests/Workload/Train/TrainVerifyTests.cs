@@ -64,24 +64,24 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
             update events_text_status set status = 'LOST' where event_id = (select event_id from events_text_status limit 1)
             """
     )]
-    public async Task Verification_counts_and_names_damaged_rows(string claim, int wrong, string damage)
+    public async Task Verification_counts_and_names_damaged_rows(string invariant, int violatingRows, string damageSql)
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "40"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
-        await connection.ExecuteAsync(damage);
+        await connection.ExecuteAsync(damageSql);
 
         var found = Assert.Single(
             await WorkloadVerification.RunAsync("train-text", uri, TestContext.Current.CancellationToken),
             c => c.ViolatingRows > 0
         );
 
-        Assert.Equal((claim, wrong), (found.Invariant, found.ViolatingRows));
-        Assert.Equal(Math.Min(wrong, 5), found.Examples.Count);
+        Assert.Equal((invariant, violatingRows), (found.Invariant, found.ViolatingRows));
+        Assert.Equal(Math.Min(violatingRows, 5), found.Examples.Count);
         Assert.All(found.Examples, e => Assert.True(Guid.TryParse(e.AsSpan(0, 36), out _), e));
     }
 
     [Fact]
-    public async Task The_command_exits_with_4_and_names_what_is_wrong_and_with_0_and_names_what_was_checked()
+    public async Task Verify_lists_its_checks_and_exits_with_4_on_a_violation()
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "40"));
         var intact = await VerifyAsync("train-text", uri);
@@ -121,5 +121,5 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
     }
 
     private static async Task<ToolResult> VerifyAsync(string name, string uri) =>
-        await Tool.RunAsync(await DcpBinary.PathAsync(), ["workload", "verify", name, "--uri", uri]);
+        await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", "verify", name, "--uri", uri]);
 }

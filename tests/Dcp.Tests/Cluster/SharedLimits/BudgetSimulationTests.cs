@@ -8,16 +8,16 @@ namespace Dcp.Tests.Cluster.SharedLimits;
 /// </summary>
 public sealed class BudgetSimulationTests
 {
-    private const int Total = 40;
+    private const int TotalBudget = 40;
 
     [Theory]
     [InlineData(2, 0)]
     [InlineData(3, 100_000)]
     [InlineData(4, 200_000)]
     [InlineData(5, 300_000)]
-    public void The_sum_is_never_above_the_budget(int nodes, int first)
+    public void The_sum_is_never_above_the_budget(int nodes, int firstSeed)
     {
-        for (var seed = first; seed < first + 1000; seed++)
+        for (var seed = firstSeed; seed < firstSeed + 1000; seed++)
             new Schedule(seed, nodes).Run();
     }
 
@@ -32,21 +32,21 @@ public sealed class BudgetSimulationTests
             Schedule schedule = new(seed, nodes);
             schedule.Run();
             schedule.Heal();
-            schedule.SetDemand(1, Total);
+            schedule.SetDemand(1, TotalBudget);
             for (var node = 2; node <= nodes; node++)
                 schedule.SetDemand(node, 0);
             schedule.RunUntilQuiet();
             Assert.True(
-                schedule.GetOpenCount(1) == Total - ((nodes - 1) * schedule.Guaranteed),
+                schedule.GetOpenCount(1) == TotalBudget - ((nodes - 1) * schedule.Guaranteed),
                 $"seed {seed}: node 1 has {schedule.GetOpenCount(1)}"
             );
 
             for (var node = 1; node <= nodes; node++)
-                schedule.SetDemand(node, Total);
+                schedule.SetDemand(node, TotalBudget);
             schedule.RunUntilQuiet();
             for (var node = 1; node <= nodes; node++)
                 Assert.True(
-                    schedule.GetOpenCount(node) >= Total / nodes - 1,
+                    schedule.GetOpenCount(node) >= TotalBudget / nodes - 1,
                     $"seed {seed}: node {node} has {schedule.GetOpenCount(node)}"
                 );
         }
@@ -55,25 +55,25 @@ public sealed class BudgetSimulationTests
     private sealed class Schedule
     {
         private readonly int _seed;
-        private readonly int _nodes;
+        private readonly int _nodeCount;
         private readonly Random _random;
         private readonly SimGroup _group;
-        private readonly BudgetLimits _terms;
+        private readonly BudgetLimits _limits;
         private int _step;
-        private int _last;
+        private int _lastRoll;
 
         internal Schedule(int seed, int nodes)
         {
             _seed = seed;
-            _nodes = nodes;
+            _nodeCount = nodes;
             _random = new Random(seed);
             _group = new SimGroup(_random, nodes);
-            _terms = new BudgetLimits(Total, Total / nodes / (1 + _random.Next(3)));
+            _limits = new BudgetLimits(TotalBudget, TotalBudget / nodes / (1 + _random.Next(3)));
             for (var id = 1; id <= nodes; id++)
                 Start(id);
         }
 
-        internal int Guaranteed => _terms.Guaranteed;
+        internal int Guaranteed => _limits.Guaranteed;
 
         internal void Run()
         {
@@ -87,8 +87,8 @@ public sealed class BudgetSimulationTests
 
         internal void Heal()
         {
-            _group.Repartition(new int[_nodes + 1]);
-            for (var id = 1; id <= _nodes; id++)
+            _group.Repartition(new int[_nodeCount + 1]);
+            for (var id = 1; id <= _nodeCount; id++)
             {
                 if (Find(id) is null)
                     Start(id);
@@ -99,7 +99,7 @@ public sealed class BudgetSimulationTests
 
         internal int GetOpenCount(int id) => Find(id)!.OpenCount;
 
-        /// <summary>Everything that can happen happens, and nothing else goes wrong.</summary>
+        /// <summary>Delivers all messages and lets the nodes settle, without further faults.</summary>
         internal void RunUntilQuiet()
         {
             for (var round = 0; round < 300; round++)
@@ -109,15 +109,15 @@ public sealed class BudgetSimulationTests
                 {
                     while (node.Inbox.Count > 0)
                     {
-                        node.Handle();
+                        node.HandleNextEvent();
                         AssertInvariant();
                     }
 
                     node.Tick();
-                    for (var i = 0; i < Total; i++)
+                    for (var i = 0; i < TotalBudget; i++)
                     {
                         node.ReleaseConnection();
-                        node.Open();
+                        node.OpenConnection();
                         AssertInvariant();
                     }
                 }
@@ -126,7 +126,7 @@ public sealed class BudgetSimulationTests
 
         private void RunRandomStep(int roll)
         {
-            _last = roll;
+            _lastRoll = roll;
             switch (roll)
             {
                 case < 30:
@@ -139,8 +139,8 @@ public sealed class BudgetSimulationTests
                 case < 80:
                     if (PickNode(_ => true) is { } busy)
                     {
-                        for (var i = _random.Next(Total); i > 0; i--)
-                            busy.Open();
+                        for (var i = _random.Next(TotalBudget); i > 0; i--)
+                            busy.OpenConnection();
                         for (var i = _random.Next(6); i > 0; i--)
                             busy.ReleaseConnection();
                     }
@@ -150,7 +150,7 @@ public sealed class BudgetSimulationTests
                     if (PickNode(_ => true) is { } ticking)
                     {
                         if (_random.Next(3) == 0)
-                            ticking.Demand = _random.Next(Total + 10);
+                            ticking.Demand = _random.Next(TotalBudget + 10);
                         ticking.Tick();
                     }
 
@@ -160,18 +160,20 @@ public sealed class BudgetSimulationTests
                     // the node itself learns of the change late.
                     if (PickNode(node => node.HasPendingRequest) is not { } requester)
                         break;
-                    _group.Repartition([.. Enumerable.Range(0, _nodes + 1).Select(id => id == requester.Id ? 1 : 0)]);
+                    _group.Repartition([
+                        .. Enumerable.Range(0, _nodeCount + 1).Select(id => id == requester.Id ? 1 : 0),
+                    ]);
                     while (requester.Inbox.TryPeek(out var next) && next is GroupEvent.Message)
                         DeliverInbox(requester, 1);
                     requester.StalledUntil = _step + _random.Next(200);
                     break;
                 case < 92:
-                    _group.Repartition([.. Enumerable.Range(0, _nodes + 1).Select(_ => _random.Next(2))]);
+                    _group.Repartition([.. Enumerable.Range(0, _nodeCount + 1).Select(_ => _random.Next(2))]);
                     if (PickNode(_ => _random.Next(2) == 0) is { } stalled)
                         stalled.StalledUntil = _step + _random.Next(200);
                     break;
                 case < 93:
-                    _group.Repartition(new int[_nodes + 1]);
+                    _group.Repartition(new int[_nodeCount + 1]);
                     break;
                 case < 95:
                     // Killed: its connections go with it.
@@ -179,7 +181,7 @@ public sealed class BudgetSimulationTests
                         _group.Remove(killed);
                     break;
                 case < 97:
-                    var id = 1 + _random.Next(_nodes);
+                    var id = 1 + _random.Next(_nodeCount);
                     if (Find(id) is null)
                         Start(id);
                     break;
@@ -187,10 +189,10 @@ public sealed class BudgetSimulationTests
                     Fence();
                     break;
                 case < 99:
-                    // In good order.
+                    // A graceful shutdown.
                     if (PickNode(_ => true) is { } departing)
                     {
-                        departing.End();
+                        departing.ShutDown();
                         while (departing.Outbox.Count > 0 && _random.Next(4) > 0)
                             _group.TryDeliverOne();
                         _group.Remove(departing);
@@ -198,12 +200,12 @@ public sealed class BudgetSimulationTests
 
                     break;
                 default:
-                    // Its corosync dies, and not its connections; a new contact is a new member.
+                    // The node's Corosync dies, but its connections stay open. It rejoins as a new member.
                     if (PickNode(_ => true) is { } isolated)
                     {
                         _group.Remove(isolated);
                         isolated.LoseContact();
-                        isolated.Book.OnConnected(isolated.Id);
+                        isolated.Ledger.OnConnected(isolated.Id);
                         _group.Add(isolated);
                         isolated.IsAlive = true;
                     }
@@ -216,28 +218,29 @@ public sealed class BudgetSimulationTests
         {
             for (; max > 0 && node.Inbox.Count > 0; max--)
             {
-                node.Handle();
+                node.HandleNextEvent();
                 AssertInvariant();
             }
         }
 
         /// <summary>
-        /// A part with quorum has a host that it does not reach powered off, and learns of that when it is so.
+        /// A quorate partition fences an unreachable host, and records it as off.
         /// </summary>
         private void Fence()
         {
-            if (PickNode(node => node.Book.IsQuorate && node.Book.InDoubt.Any()) is not { } fencer)
+            if (PickNode(node => node.Ledger.IsQuorate && node.Ledger.NodesInDoubt.Any()) is not { } fencer)
                 return;
-            var view = fencer.Book.ViewId;
-            var target = fencer.Book.InDoubt.ElementAt(_random.Next(fencer.Book.InDoubt.Count()));
+            var view = fencer.Ledger.ViewId;
+            var target = fencer.Ledger.NodesInDoubt.ElementAt(_random.Next(fencer.Ledger.NodesInDoubt.Count()));
             if (_group.PartitionByHost[target] == _group.PartitionByHost[fencer.Id] && Find(target) is not null)
                 return;
             if (Find(target) is { } victim)
                 _group.Remove(victim);
-            fencer.Book.OnNodeOff(target, view);
+            fencer.Ledger.OnNodeOff(target, view);
         }
 
-        private void Start(int id) => _group.Add(new SimNode(id, _nodes, _terms) { Demand = _random.Next(Total + 10) });
+        private void Start(int id) =>
+            _group.Add(new SimNode(id, _nodeCount, _limits) { Demand = _random.Next(TotalBudget + 10) });
 
         private SimNode? Find(int id) => _group.Nodes.Find(node => node.Id == id);
 
@@ -252,11 +255,11 @@ public sealed class BudgetSimulationTests
         {
             var sum = 0;
             foreach (var node in _group.Nodes)
-                sum += node.Allowed;
-            if (sum <= Total)
+                sum += node.AllowedCount;
+            if (sum <= TotalBudget)
                 return;
             Assert.Fail(
-                $"seed {_seed}, {_nodes} nodes, step {_step}, dice {_last}: {sum} of {Total}: {string.Join(", ", _group.Nodes.Select(node => $"{node.Id} limit {node.Limit} open {node.OpenCount}"))}"
+                $"seed {_seed}, {_nodeCount} nodes, step {_step}, dice {_lastRoll}: {sum} of {TotalBudget}: {string.Join(", ", _group.Nodes.Select(node => $"{node.Id} limit {node.Limit} open {node.OpenCount}"))}"
             );
         }
     }

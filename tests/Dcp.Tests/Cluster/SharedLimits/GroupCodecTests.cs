@@ -21,7 +21,7 @@ public sealed class GroupCodecTests
     ];
 
     /// <summary>As 0.1.0 writes them. Nodes of both versions are in one group during an upgrade.</summary>
-    private static readonly (string Bytes, GroupMessage Message)[] s_released =
+    private static readonly (string Hex, GroupMessage Message)[] s_releasedEncodings =
     [
         ("dc010100000005302e312e300000000000000007", new Hello("0.1.0", 7)),
         ("dc01040000000000000004000000055041555345", new NodeCommandRequest(4, "PAUSE")),
@@ -35,10 +35,10 @@ public sealed class GroupCodecTests
     ];
 
     [Fact]
-    public void The_encoding_is_compatible_with_released_versions() => Assert.All(s_released, released =>
+    public void The_encoding_is_compatible_with_released_versions() => Assert.All(s_releasedEncodings, released =>
         {
-            Assert.Equal(released.Message, GroupCodec.Decode(Convert.FromHexString(released.Bytes), out _));
-            Assert.Equal(released.Bytes, Convert.ToHexStringLower(GroupCodec.Encode(released.Message)));
+            Assert.Equal(released.Message, GroupCodec.Decode(Convert.FromHexString(released.Hex), out _));
+            Assert.Equal(released.Hex, Convert.ToHexStringLower(GroupCodec.Encode(released.Message)));
         });
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class GroupCodecTests
         var read = Assert.IsType<BudgetSync>(GroupCodec.Decode(GroupCodec.Encode(sync), out _));
 
         Assert.Equal(sync.Nodes, read.Nodes);
-        Assert.Equal(sync.Lines[0].Held, read.Lines[0].Held);
+        Assert.Equal(sync.Lines[0].HeldByNode, read.Lines[0].HeldByNode);
         Assert.Equal(sync.Lines[0].Limits, read.Lines[0].Limits);
         var cancelRequest = Assert.IsType<NodeCancelRequest>(
             GroupCodec.Decode(GroupCodec.Encode(new NodeCancelRequest(7, 8, [1, 2])), out _)

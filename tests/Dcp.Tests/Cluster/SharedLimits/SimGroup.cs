@@ -16,7 +16,7 @@ internal sealed class SimGroup(Random random, int nodes)
     }
 
     private NetworkPartition[] _partitions = [];
-    private int _nextProcess = 100;
+    private int _nextProcessId = 100;
 
     internal List<SimNode> Nodes { get; } = [];
 
@@ -25,7 +25,7 @@ internal sealed class SimGroup(Random random, int nodes)
 
     internal void Add(SimNode node)
     {
-        node.Process = _nextProcess++;
+        node.ProcessId = _nextProcessId++;
         Nodes.Add(node);
         Repartition(PartitionByHost);
     }
@@ -37,7 +37,7 @@ internal sealed class SimGroup(Random random, int nodes)
         Repartition(PartitionByHost);
     }
 
-    /// <summary>One message of one member is put into the order of its part.</summary>
+    /// <summary>Delivers one random member's next message to its whole partition.</summary>
     internal bool TryDeliverOne()
     {
         var senders = Nodes.Where(node => node.Outbox.Count > 0).ToList();
@@ -62,19 +62,19 @@ internal sealed class SimGroup(Random random, int nodes)
             .ToArray();
         foreach (var part in parts)
         {
-            var old = _partitions.Where(other => other.Members.Exists(part.Members.Contains)).ToList();
+            var oldPartitions = _partitions.Where(other => other.Members.Exists(part.Members.Contains)).ToList();
             if (
-                old.Count == 1
-                && old[0].Members.Count == part.Members.Count
-                && old[0].Members.TrueForAll(part.Members.Contains)
+                oldPartitions.Count == 1
+                && oldPartitions[0].Members.Count == part.Members.Count
+                && oldPartitions[0].Members.TrueForAll(part.Members.Contains)
             )
                 continue;
 
             // Some messages that are still being sent are delivered in the old membership, among the nodes that stay
             // together.
-            foreach (var remains in old)
+            foreach (var oldPartition in oldPartitions)
             {
-                var survivors = remains.Members.Where(part.Members.Contains).ToList();
+                var survivors = oldPartition.Members.Where(part.Members.Contains).ToList();
                 for (var extra = random.Next(4); extra > 0; extra--)
                 {
                     var senders = survivors.Where(node => node.Outbox.Count > 0).ToList();
@@ -83,14 +83,16 @@ internal sealed class SimGroup(Random random, int nodes)
                     var sender = senders[random.Next(senders.Count)];
                     var message = sender.Outbox.Dequeue();
                     foreach (var node in survivors)
-                        node.Inbox.Enqueue(new GroupEvent.Message(new GroupMember(sender.Id, sender.Process), message));
+                        node.Inbox.Enqueue(
+                            new GroupEvent.Message(new GroupMember(sender.Id, sender.ProcessId), message)
+                        );
                 }
             }
 
-            GroupMember[] members = [.. part.Members.Select(node => new GroupMember(node.Id, node.Process))];
+            GroupMember[] members = [.. part.Members.Select(node => new GroupMember(node.Id, node.ProcessId))];
             foreach (var node in part.Members)
             {
-                // Corosync's quorum is no part of the order.
+                // Quorum events are not ordered relative to membership changes.
                 if (random.Next(2) == 0)
                     node.Inbox.Enqueue(new GroupEvent.MembershipChange(members));
                 node.Inbox.Enqueue(new GroupEvent.Quorum(HasQuorum(node, partitionByHost)));
@@ -106,7 +108,7 @@ internal sealed class SimGroup(Random random, int nodes)
         _partitions = parts;
     }
 
-    /// <summary>By hosts, whether their dcp runs or not; two hosts have two_node.</summary>
+    /// <summary>Counts hosts, whether or not their dcp runs. With two hosts, two_node always grants quorum.</summary>
     private bool HasQuorum(SimNode node, int[] partitionByHost)
     {
         var survivors = Enumerable.Range(1, nodes).Count(host => partitionByHost[host] == partitionByHost[node.Id]);
@@ -118,6 +120,6 @@ internal sealed class SimGroup(Random random, int nodes)
         var part = _partitions.First(found => found.Members.Contains(sender));
         var message = sender.Outbox.Dequeue();
         foreach (var node in part.Members)
-            node.Inbox.Enqueue(new GroupEvent.Message(new GroupMember(sender.Id, sender.Process), message));
+            node.Inbox.Enqueue(new GroupEvent.Message(new GroupMember(sender.Id, sender.ProcessId), message));
     }
 }

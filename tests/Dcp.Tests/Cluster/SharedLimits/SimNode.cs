@@ -4,29 +4,29 @@ using Dcp.Server.Cluster.SharedLimits;
 
 namespace Dcp.Tests.Cluster.SharedLimits;
 
-/// <summary>A dcp that opens and closes connections under the limit that the book sets.</summary>
+/// <summary>A dcp that opens and closes connections under the limit that the ledger sets.</summary>
 internal sealed class SimNode : IBudgetGate
 {
-    internal const string Budget = "database app";
+    internal const string BudgetName = "database app";
 
-    private readonly BudgetLedger _book;
+    private readonly BudgetLedger _ledger;
 
-    internal SimNode(int id, int nodes, BudgetLimits terms)
+    internal SimNode(int id, int nodes, BudgetLimits limits)
     {
         Id = id;
-        Terms = terms;
-        Limit = terms.Guaranteed;
-        _book = new BudgetLedger(nodes, message => Outbox.Enqueue(GroupCodec.Encode(message)));
-        _book.OnConnected(id);
+        Limits = limits;
+        Limit = limits.Guaranteed;
+        _ledger = new BudgetLedger(nodes, message => Outbox.Enqueue(GroupCodec.Encode(message)));
+        _ledger.OnConnected(id);
     }
 
     internal int Id { get; }
 
-    internal int Process { get; set; }
+    internal int ProcessId { get; set; }
 
     internal bool IsAlive { get; set; } = true;
 
-    internal BudgetLimits Terms { get; set; }
+    internal BudgetLimits Limits { get; set; }
 
     internal int Demand { get; set; }
 
@@ -43,14 +43,14 @@ internal sealed class SimNode : IBudgetGate
     /// <summary>A request of its own waits to be sent.</summary>
     internal bool HasPendingRequest => Outbox.Any(bytes => GroupCodec.Decode(bytes, out _) is BudgetRequest);
 
-    internal BudgetLedger Book => _book;
+    internal BudgetLedger Ledger => _ledger;
 
     internal Queue<byte[]> Outbox { get; } = [];
 
     internal Queue<GroupEvent> Inbox { get; } = [];
 
     /// <summary>The connections that it has, or may open without asking another node.</summary>
-    internal int Allowed => Math.Max(OpenCount, Limit);
+    internal int AllowedCount => Math.Max(OpenCount, Limit);
 
     public int SetLimit(int limit)
     {
@@ -58,31 +58,31 @@ internal sealed class SimNode : IBudgetGate
         return OpenCount;
     }
 
-    internal void Handle()
+    internal void HandleNextEvent()
     {
         switch (Inbox.Dequeue())
         {
             case GroupEvent.MembershipChange membership:
-                _book.OnMembershipChanged(membership.Members);
+                _ledger.OnMembershipChanged(membership.Members);
                 break;
             case GroupEvent.Quorum quorum:
-                _book.SetQuorate(quorum.IsQuorate);
+                _ledger.SetQuorate(quorum.IsQuorate);
                 break;
             case GroupEvent.Message message:
                 var decoded = GroupCodec.Decode(message.Bytes, out var problem);
                 Assert.True(decoded is not null, problem);
-                _book.Receive(message.From.Node, decoded);
+                _ledger.Receive(message.From.NodeId, decoded);
                 break;
         }
     }
 
     internal void Tick()
     {
-        _book.Report(Budget, Terms, Demand, this);
-        _book.Rebalance();
+        _ledger.Report(BudgetName, Limits, Demand, this);
+        _ledger.Rebalance();
     }
 
-    internal void Open()
+    internal void OpenConnection()
     {
         if (OpenCount < Limit && OpenCount < Demand)
             OpenCount++;
@@ -99,13 +99,13 @@ internal sealed class SimNode : IBudgetGate
     {
         Inbox.Clear();
         Outbox.Clear();
-        _book.OnDisconnected();
+        _ledger.OnDisconnected();
     }
 
-    internal void End()
+    internal void ShutDown()
     {
         OpenCount = 0;
         Limit = 0;
-        _book.ReleaseAll();
+        _ledger.ReleaseAll();
     }
 }

@@ -334,13 +334,13 @@ public sealed class HaproxyImporterTests
     )]
     public void Checks_keep_TLS_and_lost_options_are_reported(
         string option,
-        string words,
+        string options,
         string check,
         params string[] expectedNotes
     )
     {
         var (text, problems) = HaproxyImporter.TranslateText(
-            $"defaults\n  timeout connect 4s\nlisten in\n  bind *:1\n  {option}\n  server a 10.0.0.1:5432 {words}\n",
+            $"defaults\n  timeout connect 4s\nlisten in\n  bind *:1\n  {option}\n  server a 10.0.0.1:5432 {options}\n",
             "h.cfg"
         );
 
@@ -349,9 +349,9 @@ public sealed class HaproxyImporterTests
     }
 
     [Fact]
-    public void A_sequence_that_speaks_PostgreSQL_byte_by_byte_becomes_the_check_that_asks_the_same()
+    public void A_binary_tcp_check_for_PostgreSQL_becomes_a_pgsql_or_query_check()
     {
-        const string Login = """
+        const string LoginSequence = """
             option tcp-check
             tcp-check connect port 5433
             tcp-check send-binary 00000025
@@ -363,7 +363,7 @@ public sealed class HaproxyImporterTests
             tcp-check send-binary 00
             tcp-check expect binary 52
             """;
-        const string Role = """
+        const string RoleQuerySequence = """
             tcp-check send-binary 51
             tcp-check send-binary 00000020
             tcp-check send-binary 73656c6563742070675f69735f696e5f7265636f7665727928293b
@@ -375,28 +375,34 @@ public sealed class HaproxyImporterTests
                 "default_server = check_user='ha_check' check_dbname=postgres\nserver a = 10.0.0.1:5432 check=pgsql://:5433\n",
                 "7: not needed: binary tcp-check sequence"
             ),
-            Translate(Login)
+            Translate(LoginSequence)
         );
         Assert.Equal(
             (
                 "default_server = check_user='ha_check' check_dbname=postgres check_query='select pg_is_in_recovery()' check_expect=f\nserver a = 10.0.0.1:5432 check=query://:5433\n",
                 "7: not needed: binary tcp-check sequence"
             ),
-            Translate($"{Login}\n{Role}")
+            Translate($"{LoginSequence}\n{RoleQuerySequence}")
         );
         Assert.Equal(
             (
                 "server a = 10.0.0.1:5432 check=tcp://:5433\n",
                 "7: not imported: the sequence of 13 tcp-check lines that begins here"
             ),
-            Translate($"{Login}\n{Role}".Replace("expect binary 66", "expect string f", StringComparison.Ordinal))
+            Translate(
+                $"{LoginSequence}\n{RoleQuerySequence}".Replace(
+                    "expect binary 66",
+                    "expect string f",
+                    StringComparison.Ordinal
+                )
+            )
         );
         Assert.Equal(
             ("server a = 10.0.0.1:5432 check=tcp\n", "6: not imported: tcp-check expect string +PONG"),
             Translate("option tcp-check\ntcp-check expect string +PONG")
         );
 
-        static (string Servers, string Said) Translate(string lines)
+        static (string Servers, string Notes) Translate(string lines)
         {
             var (text, problems) = HaproxyImporter.TranslateText(
                 $"defaults\ntimeout connect 4s\nlisten in\nbind *:1\n{lines}\nserver a 10.0.0.1:5432 check\n",
@@ -493,10 +499,14 @@ public sealed class HaproxyImporterTests
         "not imported: ssl-cn of send-proxy-v2-ssl-cn"
     )]
     [InlineData("send-proxy-v2 check port 1 check-send-proxy", "check=tcp://:1 send-proxy-v2 check-send-proxy")]
-    public void A_word_takes_its_own_value_and_no_more(string words, string expected, params string[] expectedNotes)
+    public void A_server_option_consumes_only_its_own_arguments(
+        string options,
+        string expected,
+        params string[] expectedNotes
+    )
     {
         var (text, problems) = HaproxyImporter.TranslateText(
-            $"defaults\n  timeout connect 4s\nlisten in\n  bind *:1\n  server a 10.0.0.1:5432 {words}\n",
+            $"defaults\n  timeout connect 4s\nlisten in\n  bind *:1\n  server a 10.0.0.1:5432 {options}\n",
             "h.cfg"
         );
 
@@ -535,10 +545,10 @@ public sealed class HaproxyImporterTests
     [InlineData("OPTIONS *", "/")]
     [InlineData("GET http://example.com/health?ready=1", "/health?ready=1")]
     [InlineData("\n  http-check send meth GET uri primary", "/primary")]
-    public void Every_form_of_an_HTTP_check_s_request_becomes_a_path(string words, string path)
+    public void Every_form_of_an_HTTP_check_s_request_becomes_a_path(string options, string path)
     {
         var (text, _) = HaproxyImporter.TranslateText(
-            $"listen in\n  bind *:1\n  option httpchk {words}\n  server a 10.0.0.1:5432 check port 8008\n",
+            $"listen in\n  bind *:1\n  option httpchk {options}\n  server a 10.0.0.1:5432 check port 8008\n",
             "h.cfg"
         );
 

@@ -4,7 +4,7 @@ namespace Dcp.Tests.Config.HaproxyImport;
 
 public sealed class HaproxyIndentTests
 {
-    private const string Text = """
+    private const string HaproxyConfig = """
         defaults
             mode tcp
             timeout connect 5s
@@ -18,19 +18,19 @@ public sealed class HaproxyIndentTests
             server b 10.0.0.2:5432
         """;
 
-    /// <summary>HAProxy looks at the first word of a line, wherever it stands: a file may come out of YAML.</summary>
+    /// <summary>HAProxy ignores indentation, so a file that was embedded in YAML is valid.</summary>
     [Fact]
-    public void An_indented_file_is_the_same_file()
+    public void Indentation_does_not_change_the_translation()
     {
-        var indented = string.Join('\n', Text.Split('\n').Select(line => $"  {line}"));
+        var indented = string.Join('\n', HaproxyConfig.Split('\n').Select(line => $"  {line}"));
 
         Assert.Contains(
             "[frontend reports]",
-            HaproxyImporter.TranslateText(Text, "h.cfg").Text,
+            HaproxyImporter.TranslateText(HaproxyConfig, "h.cfg").Text,
             StringComparison.Ordinal
         );
         Assert.Equal(
-            HaproxyImporter.TranslateText(Text, "h.cfg").Text,
+            HaproxyImporter.TranslateText(HaproxyConfig, "h.cfg").Text,
             HaproxyImporter.TranslateText(indented, "h.cfg").Text
         );
     }

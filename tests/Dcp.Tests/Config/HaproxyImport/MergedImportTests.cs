@@ -7,7 +7,7 @@ namespace Dcp.Tests.Config.HaproxyImport;
 public sealed class MergedImportTests : IDisposable
 {
     /// <summary>The file of Patroni's documentation, with a second section for standbys.</summary>
-    private const string Patroni = """
+    private const string PatroniHaproxyConfig = """
         global
             maxconn 100
         defaults
@@ -39,7 +39,7 @@ public sealed class MergedImportTests : IDisposable
             server pg2 10.0.0.12:PORT maxconn 100 check port 8008
         """;
 
-    private const string Check =
+    private const string CheckOptions =
         "inter=3s fall=3 rise=2 on_marked_down=shutdown-sessions check_status=200 check_timeout=5s";
 
     private readonly TempFolder _folder = new();
@@ -59,15 +59,15 @@ public sealed class MergedImportTests : IDisposable
             [pgbouncer]
             listen_port = 6432
             """,
-            Patroni.Replace("PORT", "5432", StringComparison.Ordinal)
+            PatroniHaproxyConfig.Replace("PORT", "5432", StringComparison.Ordinal)
         );
 
         Assert.Contains(
             "; our databases\n[databases]\n"
                 + "app = host=10.0.0.11,10.0.0.12 port=5432 pool_size=7 target_session_attrs=read-write "
-                + $"check=http://:8008/primary {Check} listen=*:5000\n"
+                + $"check=http://:8008/primary {CheckOptions} listen=*:5000\n"
                 + "app_ro = dbname=app host=10.0.0.11,10.0.0.12 port=5432 pool_size=7 target_session_attrs=standby "
-                + $"load_balance_hosts=leastconn check=http://:8008/replica {Check} listen=*:5001\n"
+                + $"load_balance_hosts=leastconn check=http://:8008/replica {CheckOptions} listen=*:5001\n"
                 + "local = host=/run/postgresql\n\n[pgbouncer]\nlisten_port = 6432\n",
             text,
             StringComparison.Ordinal
@@ -81,7 +81,7 @@ public sealed class MergedImportTests : IDisposable
     {
         var (config, text, _) = Merge(
             "[databases]\napp = host=localhost port=5000\nreading = host=localhost port=5001 dbname=app\n[pgbouncer]\n",
-            Patroni.Replace("PORT", "5432", StringComparison.Ordinal)
+            PatroniHaproxyConfig.Replace("PORT", "5432", StringComparison.Ordinal)
         );
 
         Assert.Equal(["app", "reading"], config.Databases.Keys);
@@ -96,7 +96,7 @@ public sealed class MergedImportTests : IDisposable
         var (config, _, _) = Merge(
             "[databases]\napp = host=localhost port=5000\n[pgbouncer]\n",
             $"""
-            {Patroni.Replace("PORT", "5432", StringComparison.Ordinal)}
+            {PatroniHaproxyConfig.Replace("PORT", "5432", StringComparison.Ordinal)}
             listen sync
                 bind *:5002
                 option httpchk OPTIONS /sync
@@ -110,11 +110,11 @@ public sealed class MergedImportTests : IDisposable
     }
 
     [Fact]
-    public void In_front_of_PgBouncers_its_ports_lead_to_the_databases_on_their_hosts()
+    public void HAProxy_ports_in_front_of_PgBouncers_lead_to_the_databases_on_their_hosts()
     {
         var (config, text, notes) = Merge(
             "[databases]\n* = host=127.0.0.1 port=5432 auth_user=asker\n[pgbouncer]\nlisten_port = 6432\n",
-            Patroni.Replace("PORT", "6432", StringComparison.Ordinal)
+            PatroniHaproxyConfig.Replace("PORT", "6432", StringComparison.Ordinal)
         );
 
         Assert.Contains("\n* = host=10.0.0.11,10.0.0.12 port=5432 auth_user=asker ", text, StringComparison.Ordinal);
@@ -167,7 +167,7 @@ public sealed class MergedImportTests : IDisposable
         var (_, _, notes) = Merge(
             "[databases]\napp = host=/run/postgresql\n[pgbouncer]\nlisten_port = 5001\nauth_type = hba\n"
                 + $"auth_hba_file = {_folder["hba"]}\n",
-            Patroni.Replace("PORT", "5001", StringComparison.Ordinal)
+            PatroniHaproxyConfig.Replace("PORT", "5001", StringComparison.Ordinal)
         );
 
         Assert.Contains("22: not imported: bind *:5001", notes);
@@ -181,33 +181,38 @@ public sealed class MergedImportTests : IDisposable
     [InlineData("scram-sha-256", "user=owner password=secret", "", true)]
     [InlineData("hba", "", "local all all trust", false)]
     [InlineData("scram-sha-256", "", "host all all all trust", false)]
-    public void A_port_of_the_database_never_gets_a_weaker_login(string type, string keys, string rule, bool stays)
+    public void A_port_of_the_database_never_gets_a_weaker_login(
+        string type,
+        string entryOptions,
+        string rule,
+        bool remainsFrontend
+    )
     {
         var rules = _folder.Write("hba", $"{rule}\nhost all all all scram-sha-256\n");
         var (config, _, notes) = Merge(
-            $"[databases]\napp = host=127.0.0.1 port=5000 {keys}\nother = host=127.0.0.1 port=5000\n"
+            $"[databases]\napp = host=127.0.0.1 port=5000 {entryOptions}\nother = host=127.0.0.1 port=5000\n"
                 + $"[pgbouncer]\nauth_type = {type}\nauth_hba_file = {rules}\n",
-            Patroni.Replace("PORT", "5432", StringComparison.Ordinal)
+            PatroniHaproxyConfig.Replace("PORT", "5432", StringComparison.Ordinal)
         );
 
         Assert.Equal("10.0.0.11,10.0.0.12", config.Databases["app"].Host);
         Assert.Equal(
-            stays ? (2, 0, 2) : (0, 2, 4),
+            remainsFrontend ? (2, 0, 2) : (0, 2, 4),
             (config.Frontends.Count, config.Addresses.Count, config.Databases.Count)
         );
         Assert.Equal(
-            stays,
+            remainsFrontend,
             notes.Any(text => text.StartsWith("15: primary remains a frontend", StringComparison.Ordinal))
         );
     }
 
     [Fact]
-    public void Clients_in_front_of_PgBouncer_do_not_come_within_reach_of_a_rule_that_trusts()
+    public void Frontends_remain_if_merging_would_expose_a_trust_rule()
     {
         var rules = _folder.Write("hba", "host all all 10.0.0.5/32 scram-sha-256\nhost all all 10.0.0.0/8 trust\n");
         var (config, _, _) = Merge(
             $"[databases]\napp = host=127.0.0.1\n[pgbouncer]\nauth_type = hba\nauth_hba_file = {rules}\n",
-            Patroni.Replace("PORT", "6432", StringComparison.Ordinal)
+            PatroniHaproxyConfig.Replace("PORT", "6432", StringComparison.Ordinal)
         );
 
         Assert.Equal(["primary", "standbys"], config.Frontends.Select(frontend => frontend.Name));
@@ -216,23 +221,23 @@ public sealed class MergedImportTests : IDisposable
 
     [Theory]
     [InlineData("[databases]\na = host=x\n", "nonsense", "not a HAProxy configuration")]
-    [InlineData("[nonsense]\n", Patroni, "unknown section [nonsense]")]
-    public void A_file_that_cannot_be_read_is_an_error(string pooler, string haproxy, string error)
+    [InlineData("[nonsense]\n", PatroniHaproxyConfig, "unknown section [nonsense]")]
+    public void A_file_that_cannot_be_read_is_an_error(string pgbouncerIni, string haproxyConfig, string error)
     {
         var (text, problems) = MergedImport.Translate(
-            _folder.Write("pgbouncer.ini", pooler),
-            _folder.Write("haproxy.cfg", haproxy.Replace("PORT", "5432", StringComparison.Ordinal))
+            _folder.Write("pgbouncer.ini", pgbouncerIni),
+            _folder.Write("haproxy.cfg", haproxyConfig.Replace("PORT", "5432", StringComparison.Ordinal))
         );
 
         Assert.Null(text);
         Assert.Contains(problems, problem => problem.Text.Contains(error, StringComparison.Ordinal));
     }
 
-    private (DcpConfig Config, string Text, string[] Said) Merge(string pooler, string haproxy)
+    private (DcpConfig Config, string Text, string[] Notes) Merge(string pgbouncerIni, string haproxyConfig)
     {
         var (text, problems) = MergedImport.Translate(
-            _folder.Write("pgbouncer.ini", pooler),
-            _folder.Write("haproxy.cfg", haproxy)
+            _folder.Write("pgbouncer.ini", pgbouncerIni),
+            _folder.Write("haproxy.cfg", haproxyConfig)
         );
         Assert.True(text is not null, string.Join('\n', problems));
         var (config, errors) = ConfigText.Load(text);

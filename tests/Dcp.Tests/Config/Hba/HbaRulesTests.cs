@@ -30,7 +30,7 @@ public sealed class HbaRulesTests
     [InlineData("host all all samenet md5", "240.0.0.1", null)]
     [InlineData("host all all \"samehost\" md5", "127.0.0.1", null)]
     public void An_address_is_matched(string line, string? address, HbaMethod? expected) =>
-        Assert.Equal(expected, Find(line, address));
+        Assert.Equal(expected, FindMethod(line, address));
 
     [Theory]
     [InlineData("host app all all trust", "app", "erin", true)]
@@ -51,22 +51,22 @@ public sealed class HbaRulesTests
     [InlineData("host @names all all trust", "listed", "erin", true)]
     [InlineData("host all @names all trust", "app", "erin", false)]
     public void Names_are_matched(string line, string database, string user, bool expected) =>
-        Assert.Equal(expected, Find(line, "10.0.0.1", database, user) is not null);
+        Assert.Equal(expected, FindMethod(line, "10.0.0.1", database, user) is not null);
 
     [Theory]
     [InlineData("hostssl all all all trust", true, false)]
     [InlineData("hostnossl all all all trust", false, true)]
     [InlineData("host all all all trust", true, true)]
-    public void Encryption_is_matched(string line, bool encrypted, bool plain)
+    public void Encryption_is_matched(string line, bool matchesTls, bool matchesPlain)
     {
-        Assert.Equal(encrypted, Find(line, "10.0.0.1", tls: true) is not null);
-        Assert.Equal(plain, Find(line, "10.0.0.1", tls: false) is not null);
+        Assert.Equal(matchesTls, FindMethod(line, "10.0.0.1", tls: true) is not null);
+        Assert.Equal(matchesPlain, FindMethod(line, "10.0.0.1", tls: false) is not null);
     }
 
     [Fact]
-    public void A_replication_rule_is_about_replication_only_and_all_is_not()
+    public void A_replication_client_matches_the_replication_keyword_but_not_all()
     {
-        var rules = Rules("host all all all md5\nhost replication all all trust", out _);
+        var rules = ParseRules("host all all all md5\nhost replication all all trust", out _);
 
         Assert.Equal(
             HbaMethod.Trust,
@@ -78,7 +78,7 @@ public sealed class HbaRulesTests
     public void The_first_rule_that_fits_decides() =>
         Assert.Equal(
             HbaMethod.Reject,
-            Find("host other all all trust\nhost all all 10.0.0.0/8 reject\nhost all all all trust", "10.0.0.1")
+            FindMethod("host other all all trust\nhost all all 10.0.0.0/8 reject\nhost all all all trust", "10.0.0.1")
         );
 
     [Theory]
@@ -113,7 +113,7 @@ public sealed class HbaRulesTests
     [InlineData("host all \"all all md5", "unterminated quote")]
     public void A_bad_line_is_reported_and_skipped(string line, string expected)
     {
-        var rules = Rules($"{line}\nhost all all all trust", out var problems);
+        var rules = ParseRules($"{line}\nhost all all all trust", out var problems);
 
         Assert.Equal(1, rules.Count);
         Assert.Contains(expected, Assert.Single(problems).Text, StringComparison.Ordinal);
@@ -151,7 +151,7 @@ public sealed class HbaRulesTests
     [Fact]
     public void Bits_outside_of_the_mask_are_reported_and_do_not_count()
     {
-        var rules = Rules("host all all 192.168.1.1/0 md5", out var problems);
+        var rules = ParseRules("host all all 192.168.1.1/0 md5", out var problems);
 
         Assert.Equal(1, rules.Count);
         Assert.Contains("outside its mask", Assert.Single(problems).Text, StringComparison.Ordinal);
@@ -168,11 +168,16 @@ public sealed class HbaRulesTests
                     var expected = (network & mask) == (address & mask);
                     Assert.Equal(
                         expected,
-                        Find($"host all all {Text(network)}/{bits} trust", Text(address)) is not null
+                        FindMethod($"host all all {FormatAddress(network)}/{bits} trust", FormatAddress(address))
+                            is not null
                     );
                     Assert.Equal(
                         expected,
-                        Find($"host all all {Text(network)} {Text(mask)} trust", Text(address)) is not null
+                        FindMethod(
+                            $"host all all {FormatAddress(network)} {FormatAddress(mask)} trust",
+                            FormatAddress(address)
+                        )
+                            is not null
                     );
                 }
             );
@@ -183,7 +188,7 @@ public sealed class HbaRulesTests
             .Seeded()
             .Sample(text =>
             {
-                Rules(text, out _);
+                ParseRules(text, out _);
                 IdentMaps.Parse(text, "ident", new ProblemList());
             });
 
@@ -231,21 +236,21 @@ public sealed class HbaRulesTests
         Assert.Equal(problem, string.Join('\n', problems.ToList().Select(one => one.Text)));
     }
 
-    private static string Text(uint address) =>
+    private static string FormatAddress(uint address) =>
         new IPAddress([(byte)(address >> 24), (byte)(address >> 16), (byte)(address >> 8), (byte)address]).ToString();
 
-    private static HbaMethod? Find(
+    private static HbaMethod? FindMethod(
         string text,
         string? address,
         string database = "app",
         string user = "erin",
         bool tls = false
     ) =>
-        Rules(text, out _)
+        ParseRules(text, out _)
             .Find(new HbaClient(address is null ? null : IPAddress.Parse(address), tls, false, database, user))
             ?.Method;
 
-    private static HbaRules Rules(string text, out IReadOnlyList<ConfigProblem> problems)
+    private static HbaRules ParseRules(string text, out IReadOnlyList<ConfigProblem> problems)
     {
         ProblemList list = new();
         var rules = HbaRules.Parse(

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Config.Hba;
 
 public sealed class IdentMapsTests
 {
-    private const string Text = """
+    private const string IdentFile = """
         # map  system   user
         staff  ann      app
         staff  ann      "all"
@@ -26,8 +26,16 @@ public sealed class IdentMapsTests
     [InlineData("mail", "admin-ann", "postgres", true)]
     [InlineData("mail", "admin-ann", "postgres2", false)]
     [InlineData("mail", "an admin-ann", "postgres", false)]
-    public void A_map_assigns_system_users_to_database_users(string map, string system, string user, bool expected) =>
-        Assert.Equal(expected, IdentMaps.Parse(Text, "ident", new ProblemList()).Find(map)!.Allows([system], user));
+    public void A_map_assigns_system_users_to_database_users(
+        string map,
+        string systemUser,
+        string user,
+        bool expected
+    ) =>
+        Assert.Equal(
+            expected,
+            IdentMaps.Parse(IdentFile, "ident", new ProblemList()).Find(map)!.Allows([systemUser], user)
+        );
 
     [Theory]
     [InlineData("staff ann")]

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Config.Sources;
 /// <summary>Configurations from a URL and dcp's own variables, outside a container.</summary>
 public sealed class DcpVariablesTests : IDisposable
 {
-    private const string Url = "DATABASE_URL=postgresql://app:hunter2@db/shop";
+    private const string UrlVariable = "DATABASE_URL=postgresql://app:hunter2@db/shop";
 
     private readonly TempFolder _folder = new();
 
@@ -17,7 +17,7 @@ public sealed class DcpVariablesTests : IDisposable
     [Fact]
     public void A_URL_gives_transaction_pooling_on_the_loopback_for_its_user()
     {
-        var config = LoadValid(Url, "POOL_MODE=session", "PGBOUNCER_PORT=7000", "PGPORT=1");
+        var config = LoadValid(UrlVariable, "POOL_MODE=session", "PGBOUNCER_PORT=7000", "PGPORT=1");
 
         Assert.Equal(
             ("127.0.0.1", 6432, PoolMode.Transaction, AuthType.ScramSha256),
@@ -74,7 +74,7 @@ public sealed class DcpVariablesTests : IDisposable
     [Fact]
     public void Parameters_become_settings_and_keys_or_are_reported()
     {
-        var (config, problems) = Load($"{Url}?sslrootcert=system&pool_size=7&schema=public");
+        var (config, problems) = Load($"{UrlVariable}?sslrootcert=system&pool_size=7&schema=public");
 
         Assert.Equal(["DATABASE_URL: warning: URL parameter schema is ignored"], problems);
         Assert.Equal(SslMode.VerifyFull, config!.Pooler.ServerTlsSslMode);
@@ -97,7 +97,10 @@ public sealed class DcpVariablesTests : IDisposable
     {
         Setting[] settings = [.. SettingsTable.All.Where(setting => setting.Default is not null)];
 
-        var config = Load([Url, .. settings.Select(one => $"{DcpVariables.GetName(one.Name)}={one.Default}")]).Config!;
+        var config = Load([
+            UrlVariable,
+            .. settings.Select(one => $"{DcpVariables.GetName(one.Name)}={one.Default}"),
+        ]).Config!;
 
         Assert.All(settings, one => Assert.Equal(DcpVariables.GetName(one.Name), config.DescribeSource(one.Name)));
         Assert.All(settings, one => Assert.True(one.HasSameValue(PoolerSettings.Default, config.Pooler), one.Name));
@@ -140,14 +143,14 @@ public sealed class DcpVariablesTests : IDisposable
     [InlineData("DATABASE_URL_FILE=/nowhere", "DATABASE_URL_FILE: error: DATABASE_URL is also set")]
     [InlineData("DCP_DATABASE_URL=postgresql://db/shop", "environment: error: no user can log in")]
     public void An_error_names_its_variable(string variable, string expected) =>
-        Assert.StartsWith(expected, Assert.Single(Load(Url, variable).Problems), StringComparison.Ordinal);
+        Assert.StartsWith(expected, Assert.Single(Load(UrlVariable, variable).Problems), StringComparison.Ordinal);
 
     [Fact]
     public void Variables_that_Kubernetes_sets_for_a_Service_do_not_count() =>
         Assert.Equal(
             6432,
             LoadValid(
-                Url,
+                UrlVariable,
                 "DCP_PORT=tcp://10.0.0.1:6432",
                 "DCP_LISTEN_PORT=tcp://10.0.0.1:1",
                 "DCP_SERVICE_HOST=10.0.0.1",
@@ -168,7 +171,7 @@ public sealed class DcpVariablesTests : IDisposable
         );
 
         var config = EnvironmentConfig
-            .Load(file, EnvironmentConfig.Variables(_folder.Path, Url, "DCP_POOL_MODE=statement", request))
+            .Load(file, EnvironmentConfig.Variables(_folder.Path, UrlVariable, "DCP_POOL_MODE=statement", request))
             .Config!;
 
         Assert.Equal((mode, "mine", 0), (config.Pooler.PoolMode, config.Entries.Single().Name, config.Secrets.Count));
@@ -180,7 +183,7 @@ public sealed class DcpVariablesTests : IDisposable
     public void Check_lists_the_origin_of_each_value()
     {
         using StringWriter output = new() { NewLine = "\n" };
-        var variables = EnvironmentConfig.Variables("", $"{Url}?sslmode=require", "DCP_DEFAULT_POOL_SIZE=5");
+        var variables = EnvironmentConfig.Variables("", $"{UrlVariable}?sslmode=require", "DCP_DEFAULT_POOL_SIZE=5");
 
         var code = DcpCommand
             .Create([], variables)

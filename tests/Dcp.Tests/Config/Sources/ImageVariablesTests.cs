@@ -7,16 +7,16 @@ namespace Dcp.Tests.Config.Sources;
 /// </summary>
 public sealed class ImageVariablesTests : IDisposable
 {
-    private const string Url = "DATABASE_URL=postgres://app:secret@db/shop";
-    private const string Example = "[databases]\n* = host=postgres user=u\n[pgbouncer]\nauth_type = any";
-    private const string Mounted = "[databases]\nmounted = host=x\n[pgbouncer]\nauth_user = app";
+    private const string UrlVariable = "DATABASE_URL=postgres://app:secret@db/shop";
+    private const string ExampleConfig = "[databases]\n* = host=postgres user=u\n[pgbouncer]\nauth_type = any";
+    private const string MountedConfig = "[databases]\nmounted = host=x\n[pgbouncer]\nauth_user = app";
 
     private readonly TempFolder _root = new();
 
     public ImageVariablesTests()
     {
-        Mount("etc/dcp/dcp.ini", Example);
-        Mount("usr/share/doc/dcp/examples/dcp.ini", Example);
+        Mount("etc/dcp/dcp.ini", ExampleConfig);
+        Mount("usr/share/doc/dcp/examples/dcp.ini", ExampleConfig);
     }
 
     public void Dispose() => _root.Dispose();
@@ -30,13 +30,13 @@ public sealed class ImageVariablesTests : IDisposable
         string variable,
         PoolMode mode,
         int port,
-        string also
+        string extraAddresses
     )
     {
-        var config = EnvironmentConfig.LoadValid(null, With(Url, variable));
+        var config = EnvironmentConfig.LoadValid(null, ContainerVariables(UrlVariable, variable));
 
         Assert.Equal((mode, port), (config.Pooler.PoolMode, config.Pooler.ListenPort));
-        Assert.Equal(also, string.Join(',', config.Addresses.Keys));
+        Assert.Equal(extraAddresses, string.Join(',', config.Addresses.Keys));
         Assert.Equal(("app", "secret"), (config.Databases["shop"].AuthUser, config.Secrets.Find("app")!.Text));
     }
 
@@ -47,7 +47,7 @@ public sealed class ImageVariablesTests : IDisposable
 
         var config = EnvironmentConfig.LoadValid(
             null,
-            With(
+            ContainerVariables(
                 "DB_HOST=db",
                 "DB_PORT=5433",
                 "DB_USER=app",
@@ -71,14 +71,14 @@ public sealed class ImageVariablesTests : IDisposable
     [Fact]
     public void No_user_can_log_in_if_the_only_list_cannot_be_read()
     {
-        var (config, problems) = EnvironmentConfig.Load(null, With("DB_HOST=db"));
+        var (config, problems) = EnvironmentConfig.Load(null, ContainerVariables("DB_HOST=db"));
         Assert.False(config!.HasNoUsers);
         Assert.Contains("warning: no password for auth_user", Assert.Single(problems), StringComparison.Ordinal);
 
         // Docker makes a directory if the file to mount is missing.
         Directory.CreateDirectory(_root["etc/pgbouncer/userlist.txt"]);
-        Assert.True(EnvironmentConfig.Load(null, With("DB_HOST=db")).Config!.HasNoUsers);
-        Assert.False(EnvironmentConfig.Load(null, With(Url)).Config!.HasNoUsers);
+        Assert.True(EnvironmentConfig.Load(null, ContainerVariables("DB_HOST=db")).Config!.HasNoUsers);
+        Assert.False(EnvironmentConfig.Load(null, ContainerVariables(UrlVariable)).Config!.HasNoUsers);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class ImageVariablesTests : IDisposable
     {
         var config = EnvironmentConfig.LoadValid(
             null,
-            With("DATABASE_URLS=postgres://a:x@one/first,postgres://b:y@two:5433/second")
+            ContainerVariables("DATABASE_URLS=postgres://a:x@one/first,postgres://b:y@two:5433/second")
         );
 
         Assert.Equal(
@@ -101,7 +101,7 @@ public sealed class ImageVariablesTests : IDisposable
     {
         var config = EnvironmentConfig.LoadValid(
             null,
-            With(
+            ContainerVariables(
                 "POSTGRESQL_HOST=db",
                 "POSTGRESQL_USERNAME=app",
                 $"POSTGRESQL_PASSWORD_FILE={Mount("run/secrets/password", "it's\n")}",
@@ -139,13 +139,15 @@ public sealed class ImageVariablesTests : IDisposable
     [InlineData("PGBOUNCER_INIT_SLEEP_TIME=5", "warning: this variable is ignored: dcp starts immediately")]
     [InlineData("POOL_MODE=transaction", "warning: this variable is ignored: to set pool_mode, use DCP_POOL_MODE")]
     [InlineData("PGBOUNCER_USER=app", "warning: this variable is ignored: 'dcp help containers'")]
-    [InlineData(Url, "warning: this variable is ignored: 'dcp help containers'")]
+    [InlineData(UrlVariable, "warning: this variable is ignored: 'dcp help containers'")]
     [InlineData("PGBOUNCER_PKT_BUF=8192", "warning: pkt_buf is accepted but has no effect")]
     [InlineData("PGBOUNCER_DATABASE=postgresql://app:secret@db/shop", "error: expected a database name")]
     public void A_variable_that_has_no_effect_is_reported(string variable, string expected)
     {
         var problem = Assert.Single(
-            EnvironmentConfig.Load(null, With("POSTGRESQL_HOST=db", "POSTGRESQL_PASSWORD=secret", variable)).Problems
+            EnvironmentConfig
+                .Load(null, ContainerVariables("POSTGRESQL_HOST=db", "POSTGRESQL_PASSWORD=secret", variable))
+                .Problems
         );
 
         Assert.StartsWith($"{variable.Split('=')[0]}: {expected}", problem, StringComparison.Ordinal);
@@ -160,7 +162,10 @@ public sealed class ImageVariablesTests : IDisposable
         Assert.Equal(
             query,
             EnvironmentConfig
-                .LoadValid(null, With("POSTGRESQL_PASSWORD=secret", $"PGBOUNCER_CONNECT_QUERY={variable}"))
+                .LoadValid(
+                    null,
+                    ContainerVariables("POSTGRESQL_PASSWORD=secret", $"PGBOUNCER_CONNECT_QUERY={variable}")
+                )
                 .Entries.Single()
                 .ConnectQuery
         );
@@ -181,7 +186,10 @@ public sealed class ImageVariablesTests : IDisposable
             "AUTH_USER=",
         ];
 
-        var config = EnvironmentConfig.LoadValid(null, With([.. variables.Select(one => one + end), "DB_PASSWORD=x "]));
+        var config = EnvironmentConfig.LoadValid(
+            null,
+            ContainerVariables([.. variables.Select(one => one + end), "DB_PASSWORD=x "])
+        );
 
         Assert.Equal(
             ("db", PoolMode.Statement, 7, "x "),
@@ -199,7 +207,13 @@ public sealed class ImageVariablesTests : IDisposable
     {
         var config = EnvironmentConfig.LoadValid(
             null,
-            With("DB_HOST=db", "DB_USER=a", "DB_PASSWORD=b", "DB_NAME=\"my shop\"", "TIMEZONE='Asia/Tokyo'")
+            ContainerVariables(
+                "DB_HOST=db",
+                "DB_USER=a",
+                "DB_PASSWORD=b",
+                "DB_NAME=\"my shop\"",
+                "TIMEZONE='Asia/Tokyo'"
+            )
         );
 
         Assert.Equal("Asia/Tokyo", config.Databases["my shop"].TimeZone);
@@ -209,7 +223,7 @@ public sealed class ImageVariablesTests : IDisposable
     public void Bitnamis_password_is_required() =>
         Assert.Equal(
             ["POSTGRESQL_PASSWORD: error: this variable is required: set it or its _FILE variant"],
-            EnvironmentConfig.Load(null, With("POSTGRESQL_HOST=db")).Problems
+            EnvironmentConfig.Load(null, ContainerVariables("POSTGRESQL_HOST=db")).Problems
         );
 
     [Theory]
@@ -218,9 +232,9 @@ public sealed class ImageVariablesTests : IDisposable
     [InlineData("etc/dcp/dcp.ini", 0)]
     public void A_mounted_file_comes_before_the_variables_of_other_images(string path, int users)
     {
-        Mount(path, Mounted);
+        Mount(path, MountedConfig);
 
-        var (config, problems) = EnvironmentConfig.Load(null, With(Url, "POOL_MODE=statement"));
+        var (config, problems) = EnvironmentConfig.Load(null, ContainerVariables(UrlVariable, "POOL_MODE=statement"));
 
         Assert.Equal(
             ("mounted", PoolMode.Session, users),
@@ -231,16 +245,19 @@ public sealed class ImageVariablesTests : IDisposable
 
     [Fact]
     public void Without_variables_the_images_own_file_applies() =>
-        Assert.Equal("postgres", EnvironmentConfig.LoadValid(null, With()).Fallback!.Host);
+        Assert.Equal("postgres", EnvironmentConfig.LoadValid(null, ContainerVariables()).Fallback!.Host);
 
     [Fact]
     public void The_file_in_the_command_of_edoburus_image_need_not_exist() =>
         Assert.Equal(
             "shop",
-            EnvironmentConfig.LoadValid("/etc/pgbouncer/pgbouncer.ini", With(Url)).Entries.Single().Name
+            EnvironmentConfig
+                .LoadValid("/etc/pgbouncer/pgbouncer.ini", ContainerVariables(UrlVariable))
+                .Entries.Single()
+                .Name
         );
 
-    private EnvironmentVariables With(params string[] variables) =>
+    private EnvironmentVariables ContainerVariables(params string[] variables) =>
         EnvironmentConfig.Variables(_root.Path, ["DCP_CONTAINER=1", .. variables]);
 
     private string Mount(string path, string text)

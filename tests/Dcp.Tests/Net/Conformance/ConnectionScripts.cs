@@ -7,7 +7,7 @@ namespace Dcp.Tests.Net.Conformance;
 /// <summary>Behaviors of test peers. All run on the connection's reactor.</summary>
 internal static class ConnectionScripts
 {
-    /// <summary>Answers every byte by itself until the peer ends, and closes.</summary>
+    /// <summary>Echoes all input until the peer ends, then closes.</summary>
     internal static async Task EchoAsync(Connection connection)
     {
         var activity = AttachSignal(connection);

@@ -28,7 +28,7 @@ public sealed class ContainedFailureTests
 
     private static async Task FailFirstAsync(TransportKind kind, Action<Connection> accept)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var accepted = 0;
         List<string> failures = [];
         transport.Reactors[0].ExceptionHandler = (_, exception) => failures.Add(exception.Message);
@@ -48,7 +48,7 @@ public sealed class ContainedFailureTests
         Assert.Equal(["a fault"], failures);
     }
 
-    /// <summary>Sends a byte: how many come back before the end.</summary>
+    /// <summary>Sends one byte. Returns 1 if it is echoed, and 0 if the connection ends.</summary>
     private static async Task<int> EchoOneByteAsync(EndPoint endPoint)
     {
         var cancellation = TestContext.Current.CancellationToken;

@@ -11,21 +11,21 @@ internal sealed class Duplex : IConnectionOwner
     internal Duplex(Connection connection)
     {
         Connection = connection;
-        Reads = new Signal(connection.Reactor);
-        Writes = new Signal(connection.Reactor);
+        ReadSignal = new Signal(connection.Reactor);
+        WriteSignal = new Signal(connection.Reactor);
         connection.Owner = this;
     }
 
     internal Connection Connection { get; }
 
-    internal Signal Reads { get; }
+    internal Signal ReadSignal { get; }
 
-    internal Signal Writes { get; }
+    internal Signal WriteSignal { get; }
 
     public void OnActivity(Connection connection)
     {
-        Reads.Set();
-        Writes.Set();
+        ReadSignal.Set();
+        WriteSignal.Set();
     }
 
     /// <summary>Moves an idle connection; the awaiting method continues on the target reactor.</summary>

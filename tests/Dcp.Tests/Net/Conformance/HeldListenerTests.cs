@@ -12,7 +12,7 @@ namespace Dcp.Tests.Net.Conformance;
 /// </summary>
 public sealed class HeldListenerTests
 {
-    private const int DuplicateDescriptor = 1030;
+    private const int FcntlDupFdCloexec = 1030;
     private const int Handovers = 100;
 
     public static TheoryData<TransportKind, TransportKind> Kinds
@@ -61,8 +61,8 @@ public sealed class HeldListenerTests
     }
 
     /// <summary>
-    /// The next one begins after the last one has stopped: if both waited at once, the kernel could wake the one that
-    /// is stopping.
+    /// The next listener starts after the previous one has stopped: if both waited at once, the kernel could wake the
+    /// one that is stopping.
     /// </summary>
     [Theory]
     [MemberData(nameof(Kinds))]
@@ -83,10 +83,10 @@ public sealed class HeldListenerTests
                 CreateHeldSettings(listener),
                 accepted.Add
             );
-            var stopping = listener.HandOffAsync();
+            var handOffTask = listener.HandOffAsync();
             using (await ConnectAsync(listener.LocalEndPoint))
             {
-                await stopping;
+                await handOffTask;
                 next.Start();
                 _ = await accepted.TakeAsync();
             }
@@ -98,10 +98,10 @@ public sealed class HeldListenerTests
     }
 
     private static Transport Start(TransportKind kind) =>
-        TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
 
     private static ListenSettings CreateHeldSettings(Listener listener) =>
-        new() { Descriptor = Libc.Fcntl(listener.Descriptor!.Value, DuplicateDescriptor, 0), StartsPaused = true };
+        new() { Descriptor = Libc.Fcntl(listener.Descriptor!.Value, FcntlDupFdCloexec, 0), StartsPaused = true };
 
     private static async Task<Socket> ConnectAsync(EndPoint endPoint)
     {

@@ -25,14 +25,14 @@ public sealed class SocketOptionTests
             UserTimeout = TimeSpan.FromSeconds(44),
             BufferSize = 100_000,
         };
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var reactor = transport.Reactors[0];
         TaskCompletionSource<int[]> near = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource<int[]> far = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var listener = transport.Listen(
             new IPEndPoint(IPAddress.Loopback, 0),
             new ListenSettings { Sockets = settings, ReusePort = true },
-            connection => far.SetResult(Options(connection))
+            connection => far.SetResult(ReadOptions(connection))
         );
         reactor.Post(() => _ = ConnectAsync());
 
@@ -51,7 +51,7 @@ public sealed class SocketOptionTests
         async Task ConnectAsync()
         {
             var result = await reactor.ConnectAsync(listener.LocalEndPoint, settings, TimeSpan.FromSeconds(20));
-            near.SetResult(Options(result.Connection!));
+            near.SetResult(ReadOptions(result.Connection!));
         }
     }
 
@@ -60,7 +60,7 @@ public sealed class SocketOptionTests
     public async Task All_addresses_of_both_families_can_share_a_port(TransportKind kind)
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6, "no IPv6 here");
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var port = Ports.Reserve();
         var first = transport.Listen(new IPEndPoint(IPAddress.Any, port), ListenSettings.Default, connection =>
             connection.Close()
@@ -75,22 +75,22 @@ public sealed class SocketOptionTests
     /// <summary>
     /// TCP_NODELAY, SO_KEEPALIVE, TCP_KEEPCNT, TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_USER_TIMEOUT, SO_SNDBUF.
     /// </summary>
-    private static int[] Options(Connection connection)
+    private static int[] ReadOptions(Connection connection)
     {
         var fd = connection.Descriptor;
         return
         [
-            Option(fd, SolTcp, 1),
-            Option(fd, Libc.SolSocket, 9),
-            Option(fd, SolTcp, 6),
-            Option(fd, SolTcp, 4),
-            Option(fd, SolTcp, 5),
-            Option(fd, SolTcp, 18),
-            Option(fd, Libc.SolSocket, 7),
+            ReadOption(fd, SolTcp, 1),
+            ReadOption(fd, Libc.SolSocket, 9),
+            ReadOption(fd, SolTcp, 6),
+            ReadOption(fd, SolTcp, 4),
+            ReadOption(fd, SolTcp, 5),
+            ReadOption(fd, SolTcp, 18),
+            ReadOption(fd, Libc.SolSocket, 7),
         ];
     }
 
-    private static unsafe int Option(int fd, int level, int name)
+    private static unsafe int ReadOption(int fd, int level, int name)
     {
         var value = -1;
         uint length = sizeof(int);

@@ -11,7 +11,7 @@ public sealed class SocketsTcpTests : TransportTests
             new TransportSettings
             {
                 Kind = TransportKind.Sockets,
-                Reactors = 2,
+                ReactorCount = 2,
                 Clock = Clock,
             }
         );

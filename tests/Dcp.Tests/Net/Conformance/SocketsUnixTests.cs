@@ -12,7 +12,7 @@ public sealed class SocketsUnixTests : TransportTests
             new TransportSettings
             {
                 Kind = TransportKind.Sockets,
-                Reactors = 2,
+                ReactorCount = 2,
                 Clock = Clock,
             }
         );

@@ -10,7 +10,9 @@ public sealed class TransportFactoryTests
     {
         List<string> lines = [];
         var rejection = UringProbe.GetUnavailableReason();
-        await using var transport = TransportFactory.Create(new TransportSettings { Log = lines.Add, Reactors = 1 });
+        await using var transport = TransportFactory.Create(
+            new TransportSettings { Log = lines.Add, ReactorCount = 1 }
+        );
         if (rejection is null)
         {
             Assert.Equal("io_uring", transport.Name);
@@ -29,7 +31,7 @@ public sealed class TransportFactoryTests
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets });
         Assert.Equal(Environment.ProcessorCount, transport.Reactors.Count);
         await using var other = TransportFactory.Create(
-            new TransportSettings { Kind = TransportKind.Sockets, Reactors = 3 }
+            new TransportSettings { Kind = TransportKind.Sockets, ReactorCount = 3 }
         );
         Assert.Equal([0, 1, 2], other.Reactors.Select(reactor => reactor.Index));
         Assert.Equal("sockets", other.Name);

@@ -20,7 +20,7 @@ internal static class TransportKinds
             new TransportSettings
             {
                 Kind = TransportKind.IoUring,
-                Reactors = reactors,
+                ReactorCount = reactors,
                 Clock = clock,
             }
         );

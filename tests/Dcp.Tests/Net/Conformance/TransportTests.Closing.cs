@@ -12,10 +12,10 @@ public abstract partial class TransportTests
     [Fact]
     public async Task An_aborted_connection_is_broken_at_the_other_end()
     {
-        var (near, far) = await PairAsync();
-        var drained = RunOn(far.Reactor, () => DrainAsync(far, AttachSignal(far)));
+        var (near, far) = await ConnectPairAsync();
+        var drainTask = RunOn(far.Reactor, () => DrainAsync(far, AttachSignal(far)));
         await RunOn(near.Reactor, near.Abort);
-        await drained;
+        await drainTask;
         await RunOn(far.Reactor, () =>
         {
             if (AbortIsReset)
@@ -29,7 +29,7 @@ public abstract partial class TransportTests
     [Fact]
     public async Task A_connection_breaks_once_and_then_drops_what_is_written()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         await RunOn(near.Reactor, near.Abort);
         await RunOn(far.Reactor, async () =>
         {
@@ -63,7 +63,7 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Close_delivers_what_is_queued()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         var sent = RandomBytes(8_000_000, 1);
         await RunOn(near.Reactor, () =>
         {
@@ -83,7 +83,7 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Close_gives_up_on_a_peer_that_does_not_read()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         var reactor = near.Reactor;
         await RunOn(reactor, () =>
         {
@@ -105,7 +105,7 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Abort_ends_a_send_that_is_in_progress()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         await RunOn(near.Reactor, async () =>
         {
             near.Write(new byte[64_000_000]);
@@ -121,8 +121,8 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Owners_are_not_notified_after_close()
     {
-        var (near, far) = await PairAsync();
-        var sending = RunOn(far.Reactor, async () =>
+        var (near, far) = await ConnectPairAsync();
+        var sendTask = RunOn(far.Reactor, async () =>
         {
             await SendAsync(far, AttachSignal(far), new byte[10_000_000], new Random(1));
             far.Abort();
@@ -133,7 +133,7 @@ public abstract partial class TransportTests
             CountingOwner owner = new();
             near.Owner = owner;
             near.Close();
-            await sending;
+            await sendTask;
             Assert.Equal(0, owner.Calls);
         });
     }

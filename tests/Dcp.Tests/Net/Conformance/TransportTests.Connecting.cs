@@ -30,8 +30,8 @@ public abstract partial class TransportTests
         {
             ConnectResult last = default;
 
-            // The kernel completes a few connections by itself; the first one that it does not is the one that is
-            // meant.
+            // The kernel completes a few connections by itself; the test is about the first one that it does not
+            // complete.
             for (var i = 0; i < 50; i++)
             {
                 last = await FirstReactor.ConnectAsync(

@@ -36,9 +36,9 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Nothing_is_lost_or_reordered_while_a_connection_moves()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         var sent = RandomBytes(20_000_000, 1);
-        var sending = RunOn(far.Reactor, async () =>
+        var sendTask = RunOn(far.Reactor, async () =>
         {
             await SendAsync(far, AttachSignal(far), sent, new Random(1));
             far.Close();
@@ -69,7 +69,7 @@ public abstract partial class TransportTests
             near.Close();
             return bytes.ToArray();
         });
-        await sending;
+        await sendTask;
         Assert.InRange(moves, 20, 200);
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
@@ -82,7 +82,7 @@ public abstract partial class TransportTests
         {
             var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
             var far = await accepted.TakeAsync();
-            var closing = RunOn(far.Reactor, () =>
+            var closeTask = RunOn(far.Reactor, () =>
             {
                 far.Write("end"u8);
                 far.Close();
@@ -94,7 +94,7 @@ public abstract partial class TransportTests
                 Assert.True(near.InputEnded);
                 near.Close();
             });
-            await closing;
+            await closeTask;
         }
     }
 }

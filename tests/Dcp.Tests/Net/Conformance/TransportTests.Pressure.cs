@@ -27,10 +27,10 @@ public abstract partial class TransportTests
     [Fact]
     public async Task A_slow_reader_stops_its_writer()
     {
-        var (near, far) = await PairAsync(SmallBuffers);
+        var (near, far) = await ConnectPairAsync(SmallBuffers);
         var sent = RandomBytes(2 * MaxInFlight, 1);
         var progress = 0;
-        var sending = RunOn(near.Reactor, async () =>
+        var sendTask = RunOn(near.Reactor, async () =>
         {
             var activity = AttachSignal(near);
             while (progress < sent.Length)
@@ -47,13 +47,13 @@ public abstract partial class TransportTests
         });
 
         await WaitUntilStalledAsync(near, () => progress, far);
-        Assert.False(sending.IsCompleted);
+        Assert.False(sendTask.IsCompleted);
         var (congested, unsent) = await RunOn(near.Reactor, () => (near.IsCongested, near.UnsentBytes));
         Assert.True(congested);
         Assert.InRange(unsent, Connection.LowWaterMark, MaxUnsent);
         Assert.InRange(await RunOn(far.Reactor, () => far.Input.Length), Connection.MaxUnreadBytes, MaxInput);
         foreach (var reactor in Transport.Reactors)
-            Assert.InRange(await RunOn(reactor, () => reactor.Blocks.RentedCount), 0, 10);
+            Assert.InRange(await RunOn(reactor, () => reactor.BlockPool.RentedCount), 0, 10);
 
         var received = await RunOn(far.Reactor, async () =>
         {
@@ -61,18 +61,18 @@ public abstract partial class TransportTests
             far.Close();
             return bytes;
         });
-        await sending;
+        await sendTask;
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
     [Fact]
     public async Task A_relay_stops_reading_when_it_cannot_write()
     {
-        var (source, relayIn) = await PairAsync(SmallBuffers);
+        var (source, relayIn) = await ConnectPairAsync(SmallBuffers);
         var (relayOut, sink) = await PairOnAsync(relayIn.Reactor, SmallBuffers);
-        var relaying = RunOn(relayIn.Reactor, () => RelayAsync(relayIn, relayOut));
+        var relayTask = RunOn(relayIn.Reactor, () => RelayAsync(relayIn, relayOut));
         var progress = 0;
-        var sending = RunOn(source.Reactor, async () =>
+        var sendTask = RunOn(source.Reactor, async () =>
         {
             var activity = AttachSignal(source);
             while (progress < 3 * MaxInFlight)
@@ -88,7 +88,7 @@ public abstract partial class TransportTests
         });
 
         await WaitUntilStalledAsync(relayOut, () => progress, relayIn);
-        Assert.False(sending.IsCompleted);
+        Assert.False(sendTask.IsCompleted);
         Assert.True(await RunOn(relayOut.Reactor, () => relayOut.IsCongested));
         Assert.InRange(await RunOn(relayIn.Reactor, () => relayIn.Input.Length), Connection.MaxUnreadBytes, MaxInput);
 
@@ -97,8 +97,8 @@ public abstract partial class TransportTests
             await DrainAsync(sink, AttachSignal(sink));
             sink.Close();
         });
-        await sending;
-        Assert.Equal(progress, await relaying);
+        await sendTask;
+        Assert.Equal(progress, await relayTask);
     }
 
     [Theory]
@@ -107,9 +107,9 @@ public abstract partial class TransportTests
     [InlineData(3)]
     public async Task Receiving_stops_and_continues_without_loss(int seed)
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         var sent = RandomBytes(6_000_000, seed);
-        var sending = RunOn(near.Reactor, async () =>
+        var sendTask = RunOn(near.Reactor, async () =>
         {
             await SendAsync(near, AttachSignal(near), sent, new Random(seed));
             near.Close();
@@ -138,14 +138,14 @@ public abstract partial class TransportTests
             far.Close();
             return bytes.ToArray();
         });
-        await sending;
+        await sendTask;
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
     [Fact]
     public async Task An_idle_connection_holds_no_buffer()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         await RunOn(far.Reactor, () => Echo(far));
         await RunOn(near.Reactor, async () =>
         {
@@ -158,7 +158,7 @@ public abstract partial class TransportTests
             await RunOn(reactor, async () =>
             {
                 // The last send's completion may come a moment after the response.
-                for (var i = 0; i < 6000 && reactor.Blocks.RentedCount > 0; i++)
+                for (var i = 0; i < 6000 && reactor.BlockPool.RentedCount > 0; i++)
                     await PauseAsync(reactor, TimeSpan.FromMilliseconds(5));
             });
         }
@@ -171,7 +171,7 @@ public abstract partial class TransportTests
     {
         var rented = 0;
         foreach (var reactor in Transport.Reactors)
-            rented += await RunOn(reactor, () => reactor.Blocks.RentedCount);
+            rented += await RunOn(reactor, () => reactor.BlockPool.RentedCount);
         return rented;
     }
 
@@ -211,8 +211,8 @@ public abstract partial class TransportTests
     }
 
     /// <summary>
-    /// Waits until both ends are full and the writer's progress has not changed for a while. That alone would not do:
-    /// while the thread that receives is not let run, nothing changes either.
+    /// Waits until both ends are full and the writer's progress has not changed for a while. Progress alone is not
+    /// enough, because it also stops while the receiving thread is not scheduled.
     /// </summary>
     private static async Task WaitUntilStalledAsync(Connection output, Func<int> progress, Connection input)
     {

@@ -78,8 +78,8 @@ public abstract partial class TransportTests
         await RunOn(LastReactor, async () =>
         {
             Assert.Same(LastReactor, Reactor.Current);
-            var elsewhere = await LastReactor.OffloadAsync(() => Reactor.Current is null);
-            Assert.True(elsewhere);
+            var ranOffReactor = await LastReactor.OffloadAsync(() => Reactor.Current is null);
+            Assert.True(ranOffReactor);
             Assert.Same(LastReactor, Reactor.Current);
         });
     }
@@ -99,14 +99,14 @@ public abstract partial class TransportTests
         const int Echoes = 2000;
         var (near, far) = await PairOnOneReactorAsync();
         var reactor = near.Reactor;
-        var (allocated, turns, enters) = await RunOn(reactor, async () =>
+        var (allocated, turns, syscalls) = await RunOn(reactor, async () =>
         {
             Signal done = new(reactor);
             far.Owner = new EchoOwner();
             PingOwner caller = new(done);
             near.Owner = caller;
             await caller.CallAsync(near, Echoes);
-            var (min, turns, enters) = (long.MaxValue, reactor.TurnCount, reactor.SyscallCount);
+            var (min, turns, syscalls) = (long.MaxValue, reactor.TurnCount, reactor.SyscallCount);
             for (var round = 0; round < Rounds; round++)
             {
                 var before = GC.GetAllocatedBytesForCurrentThread();
@@ -114,12 +114,12 @@ public abstract partial class TransportTests
                 min = Math.Min(min, caller.AllocatedAtEnd - before);
             }
 
-            return (min, reactor.TurnCount - turns, reactor.SyscallCount - enters);
+            return (min, reactor.TurnCount - turns, reactor.SyscallCount - syscalls);
         });
 
         // The async method that measures costs its own state machine, once.
         Assert.InRange(allocated, 0, 500 + (Echoes * AllocatedPerEcho));
-        Assert.InRange(enters, 0, turns + 2);
+        Assert.InRange(syscalls, 0, turns + 2);
         await RunOn(reactor, () =>
         {
             near.Close();

@@ -45,9 +45,9 @@ public abstract partial class TransportTests
         var received = await RunOn(FirstReactor, async () =>
         {
             Duplex duplex = new(await ConnectAsync(FirstReactor, listener.LocalEndPoint));
-            var receiving = ReceiveAsync(duplex.Connection, duplex.Reads, size, new Random(seed));
-            Assert.True(await SendAsync(duplex.Connection, duplex.Writes, sent, random));
-            var bytes = await receiving;
+            var receiveTask = ReceiveAsync(duplex.Connection, duplex.ReadSignal, size, new Random(seed));
+            Assert.True(await SendAsync(duplex.Connection, duplex.WriteSignal, sent, random));
+            var bytes = await receiveTask;
             duplex.Connection.Close();
             return bytes;
         });
@@ -59,12 +59,12 @@ public abstract partial class TransportTests
     [InlineData(false)]
     public async Task One_direction_can_end_before_the_other(bool nearEnds)
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         var (ending, other) = nearEnds ? (near, far) : (far, near);
         var request = RandomBytes(300_000, 1);
         var response = RandomBytes(2_000_000, 2);
 
-        var requesting = RunOn(ending.Reactor, async () =>
+        var requestTask = RunOn(ending.Reactor, async () =>
         {
             var activity = AttachSignal(ending);
             ending.Write(request);
@@ -74,7 +74,7 @@ public abstract partial class TransportTests
             ending.Close();
             return received;
         });
-        var responding = RunOn(other.Reactor, async () =>
+        var responseTask = RunOn(other.Reactor, async () =>
         {
             var activity = AttachSignal(other);
             var received = await ReceiveAsync(other, activity, request.Length + 1);
@@ -86,14 +86,14 @@ public abstract partial class TransportTests
             return received;
         });
 
-        Assert.Equal(request, await responding);
-        Assert.Equal(response, await requesting);
+        Assert.Equal(request, await responseTask);
+        Assert.Equal(response, await requestTask);
     }
 
     [Fact]
     public async Task Bytes_written_into_spans_arrive_like_others()
     {
-        var (near, far) = await PairAsync();
+        var (near, far) = await ConnectPairAsync();
         await RunOn(near.Reactor, () =>
         {
             for (var i = 0; i < 10_000; i++)

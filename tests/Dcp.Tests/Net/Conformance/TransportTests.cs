@@ -108,10 +108,10 @@ public abstract partial class TransportTests : IAsyncLifetime
     }
 
     /// <summary>A connection of the first reactor and the accepted one at its other end.</summary>
-    protected Task<(Connection Near, Connection Far)> PairAsync(ListenSettings? settings = null) =>
+    protected Task<(Connection Near, Connection Far)> ConnectPairAsync(ListenSettings? settings = null) =>
         PairOnAsync(FirstReactor, settings);
 
-    /// <summary>Waits until the reactors say that all connections are gone and no block is out.</summary>
+    /// <summary>Waits until the reactors say that all connections are gone and no buffer block is rented.</summary>
     private async Task AssertNothingIsLeftAsync()
     {
         var (connections, rented) = (0, 0);
@@ -121,7 +121,7 @@ public abstract partial class TransportTests : IAsyncLifetime
             foreach (var reactor in Transport.Reactors)
             {
                 connections += await RunOn(reactor, () => reactor.ConnectionCount);
-                rented += await RunOn(reactor, () => reactor.Blocks.RentedCount);
+                rented += await RunOn(reactor, () => reactor.BlockPool.RentedCount);
             }
 
             if (connections == 0 && rented == 0)

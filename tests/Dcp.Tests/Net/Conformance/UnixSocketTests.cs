@@ -14,7 +14,7 @@ public sealed class UnixSocketTests
     [MemberData(nameof(Kinds))]
     public async Task The_file_exists_while_the_socket_listens(TransportKind kind)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewFile();
         var mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
         var listener = transport.Listen(endPoint, new ListenSettings { UnixMode = mode }, Echo);
@@ -29,7 +29,7 @@ public sealed class UnixSocketTests
     [MemberData(nameof(Kinds))]
     public async Task A_stale_socket_file_is_replaced(TransportKind kind)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewFile();
         LeaveFileBehind(endPoint);
         Assert.True(File.Exists(endPoint.ToString()));
@@ -44,7 +44,7 @@ public sealed class UnixSocketTests
     [MemberData(nameof(Kinds))]
     public async Task A_file_that_is_no_socket_is_not_touched(TransportKind kind)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewFile();
         await File.WriteAllTextAsync(endPoint.ToString()!, "precious", TestContext.Current.CancellationToken);
         Assert.Throws<SocketException>(() => transport.Listen(endPoint, ListenSettings.Default, Echo));
@@ -59,7 +59,7 @@ public sealed class UnixSocketTests
     [MemberData(nameof(Kinds))]
     public async Task A_file_whose_listener_accepts_no_one_is_in_use(TransportKind kind)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewFile();
         using Socket frozen = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         frozen.Bind(endPoint);
@@ -76,7 +76,7 @@ public sealed class UnixSocketTests
     [MemberData(nameof(Kinds))]
     public async Task Abstract_names_work_like_files(TransportKind kind)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewAbstract();
         var listener = transport.Listen(endPoint, ListenSettings.Default, Echo);
         Assert.Throws<SocketException>(() => transport.Listen(endPoint, ListenSettings.Default, Echo));
@@ -89,7 +89,7 @@ public sealed class UnixSocketTests
     [MemberData(nameof(Kinds))]
     public async Task The_peer_of_a_file_socket_is_known(TransportKind kind)
     {
-        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
+        await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         TaskCompletionSource<(uint?, int?)> peer = new();
         var listener = transport.Listen(UnixSockets.NewFile(), ListenSettings.Default, connection =>
         {

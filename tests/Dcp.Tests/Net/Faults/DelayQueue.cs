@@ -3,7 +3,7 @@ namespace Dcp.Tests.Net.Faults;
 /// <summary>Remembers when bytes may pass, and how many. Times are timestamps of the reactor's clock.</summary>
 internal sealed class DelayQueue
 {
-    private readonly Queue<(long GetDueBytes, int Length)> _parts = new();
+    private readonly Queue<(long DueAt, int Length)> _parts = new();
     private int _dueBytes;
 
     /// <summary>The number of bytes that are waiting, or due but not taken.</summary>
@@ -18,7 +18,7 @@ internal sealed class DelayQueue
     /// <summary>The number of bytes whose time has come.</summary>
     internal int GetDueBytes(long now)
     {
-        while (_parts.TryPeek(out var part) && part.GetDueBytes <= now)
+        while (_parts.TryPeek(out var part) && part.DueAt <= now)
         {
             _dueBytes += part.Length;
             _parts.Dequeue();
@@ -28,7 +28,7 @@ internal sealed class DelayQueue
     }
 
     /// <summary>The time at which more bytes are due, or null. Call it after <see cref="GetDueBytes"/>.</summary>
-    internal long? NextDue => _parts.TryPeek(out var part) ? part.GetDueBytes : null;
+    internal long? NextDue => _parts.TryPeek(out var part) ? part.DueAt : null;
 
     /// <summary>Removes bytes that are due.</summary>
     internal void Remove(int count)

@@ -6,7 +6,7 @@ using Dcp.Tests.Net.Memory;
 
 namespace Dcp.Tests.Net.Faults;
 
-/// <summary>Faults that only cut up what comes leave everything true that must be true of a transport.</summary>
+/// <summary>A transport whose faults only fragment the input must still pass all conformance tests.</summary>
 public sealed class FaultConformanceTests : TransportTests
 {
     private static readonly FaultPlan SmallReads = new() { ReadSize = 777 };

@@ -61,7 +61,7 @@ public sealed class FaultConnectTests : IAsyncDisposable
         recorder.Write("echo"u8);
         _memory.Run();
         Assert.Equal("echo", recorder.Text);
-        Assert.Equal(4, recorder.Pieces.Count);
+        Assert.Equal(4, recorder.PieceLengths.Count);
         recorder.RunOnReactor(connection => connection.Close());
         _memory.Run();
         Sessions.AssertNothingLeft(_memory);

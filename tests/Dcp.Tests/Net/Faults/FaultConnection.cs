@@ -10,9 +10,9 @@ public sealed class FaultConnection : WrappedConnection
     private readonly FaultTimer _timer;
     private readonly FaultOutput _output;
     private readonly long _cutAt;
-    private long _received;
-    private long? _endDue;
-    private SocketError _cut;
+    private long _receivedBytes;
+    private long? _inputEndDueAt;
+    private SocketError _cutError;
 
     internal FaultConnection(Connection inner, FaultPlan plan)
         : base(inner)
@@ -20,15 +20,15 @@ public sealed class FaultConnection : WrappedConnection
         Plan = plan;
         _timer = new FaultTimer(Pump);
         _output = new FaultOutput(inner, plan, Cut);
-        _cutAt = plan.CutAfter is { } age ? Reactor.Clock.GetTimestamp() + Reactor.ToTicks(age) : long.MaxValue;
+        _cutAt = plan.CutAtAge is { } age ? Reactor.Clock.GetTimestamp() + Reactor.ToTicks(age) : long.MaxValue;
         SetTimer();
     }
 
     public FaultPlan Plan { get; }
 
-    private protected override SocketError Failure => _cut != SocketError.Success ? _cut : Inner.Error;
+    private protected override SocketError Failure => _cutError != SocketError.Success ? _cutError : Inner.Error;
 
-    private protected override long InnerUnsentBytes => _output.Waiting + Inner.UnsentBytes;
+    private protected override long InnerUnsentBytes => _output.QueuedBytes + Inner.UnsentBytes;
 
     private bool IsBroken => Failure != SocketError.Success;
 
@@ -44,21 +44,21 @@ public sealed class FaultConnection : WrappedConnection
             if (arrived > 0)
                 _inputQueue.Add(now + Reactor.ToTicks(Plan.InputDelay), arrived);
             if (Inner.InputEnded || Inner.Error != SocketError.Success)
-                _endDue ??= now + Reactor.ToTicks(Plan.InputDelay);
+                _inputEndDueAt ??= now + Reactor.ToTicks(Plan.InputDelay);
             _inputQueue.GetDueBytes(now);
             _output.FlushDue(Reactor, now);
         }
 
-        if (IsReleased && _output.Waiting == 0)
+        if (IsReleased && _output.QueuedBytes == 0)
             Inner.Close();
         SetTimer();
     }
 
     private protected override bool Pull()
     {
-        if (_cut != SocketError.Success)
+        if (_cutError != SocketError.Success)
         {
-            DeliverFailure(_cut);
+            DeliverFailure(_cutError);
             return false;
         }
 
@@ -72,7 +72,7 @@ public sealed class FaultConnection : WrappedConnection
 
         if (GetRemaining(Plan.EndInputAfter) == 0)
             DeliverEnd();
-        else if (_inputQueue.Length == 0 && _endDue <= now)
+        else if (_inputQueue.Length == 0 && _inputEndDueAt <= now)
             DeliverInnerEnd();
         return false;
     }
@@ -95,7 +95,7 @@ public sealed class FaultConnection : WrappedConnection
             _output.Drop(Reactor);
             Inner.Abort();
         }
-        else if (_output.Waiting == 0)
+        else if (_output.QueuedBytes == 0)
         {
             Inner.Close();
         }
@@ -124,7 +124,7 @@ public sealed class FaultConnection : WrappedConnection
     {
         if (Plan.CutAfterInput is not null)
             count = Math.Min(count, GetRemaining(Plan.CutAfterInput));
-        _received += count;
+        _receivedBytes += count;
         _inputQueue.Remove(count);
         if (count > 0)
             Deliver(Inner.Input[..count]);
@@ -143,14 +143,14 @@ public sealed class FaultConnection : WrappedConnection
     }
 
     private int GetRemaining(long? limit) =>
-        limit is { } bytes ? (int)Math.Clamp(bytes - _received, 0, int.MaxValue) : int.MaxValue;
+        limit is { } bytes ? (int)Math.Clamp(bytes - _receivedBytes, 0, int.MaxValue) : int.MaxValue;
 
     /// <summary>Breaks both ends, as if the network or a firewall had done it.</summary>
     private void Cut()
     {
         if (IsBroken || IsReleased)
             return;
-        _cut = SocketError.ConnectionReset;
+        _cutError = SocketError.ConnectionReset;
         _output.Drop(Reactor);
         Inner.Abort();
         SchedulePump();
@@ -166,7 +166,7 @@ public sealed class FaultConnection : WrappedConnection
 
         var now = Reactor.Clock.GetTimestamp();
         var due = Math.Min(_inputQueue.NextDue ?? long.MaxValue, _output.NextDue(now));
-        if (_endDue is { } end && end > now)
+        if (_inputEndDueAt is { } end && end > now)
             due = Math.Min(due, end);
         if (_cutAt > now)
             due = Math.Min(due, _cutAt);

@@ -6,19 +6,19 @@ namespace Dcp.Tests.Net.Faults;
 /// The output side of a <see cref="FaultConnection"/>: a queue that delays output, and then stalls, ends or cuts the
 /// connection.
 /// </summary>
-internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
+internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut)
 {
     private const int TurnsToCut = 16;
 
     private readonly DelayQueue _delays = new();
-    private OutputQueue _waiting;
-    private long _passed;
+    private OutputQueue _queue;
+    private long _forwardedBytes;
     private long? _stalledUntil;
     private bool _isEndRequested;
-    private bool _cutting;
+    private bool _isCutting;
 
     /// <summary>The number of bytes in the queue.</summary>
-    internal long Waiting => _waiting.Length;
+    internal long QueuedBytes => _queue.Length;
 
     /// <summary>The next time after <paramref name="now"/> at which something may change, or never.</summary>
     internal long NextDue(long now) =>
@@ -29,10 +29,10 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
     {
         if (plan.OutputDelay <= TimeSpan.Zero)
             return Forward(reactor, bytes, now);
-        var taken = (int)Math.Min(bytes.Length, Connection.HighWaterMark - _waiting.Length);
+        var taken = (int)Math.Min(bytes.Length, Connection.HighWaterMark - _queue.Length);
         if (taken <= 0)
             return 0;
-        _waiting.Write(bytes[..taken], reactor.Blocks);
+        _queue.Write(bytes[..taken], reactor.BlockPool);
         _delays.Add(now + reactor.ToTicks(plan.OutputDelay), taken);
         return taken;
     }
@@ -42,15 +42,15 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
     {
         for (var due = _delays.GetDueBytes(now); due > 0; due = _delays.GetDueBytes(now))
         {
-            var head = _waiting.Head!.WrittenSpan;
+            var head = _queue.Head!.WrittenSpan;
             var passed = Forward(reactor, head[..Math.Min(head.Length, due)], now);
             if (passed == 0)
                 break;
-            _waiting.OnSent(passed, reactor.Blocks);
+            _queue.OnSent(passed, reactor.BlockPool);
             _delays.Remove(passed);
         }
 
-        if (_isEndRequested && _waiting.IsEmpty)
+        if (_isEndRequested && _queue.IsEmpty)
             inner.ShutdownOutput();
     }
 
@@ -58,7 +58,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
     internal void End()
     {
         _isEndRequested = true;
-        if (_waiting.IsEmpty)
+        if (_queue.IsEmpty)
             inner.ShutdownOutput();
     }
 
@@ -67,7 +67,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
     {
         _delays.GetDueBytes(long.MaxValue);
         _delays.Remove(_delays.Length);
-        _waiting.Clear(reactor.Blocks);
+        _queue.Clear(reactor.BlockPool);
     }
 
     private int Forward(Reactor reactor, ReadOnlySpan<byte> bytes, long now)
@@ -78,7 +78,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
             return bytes.Length;
         }
 
-        if (_cutting || IsStalled(reactor, now) || inner.IsCongested)
+        if (_isCutting || IsStalled(reactor, now) || inner.IsCongested)
             return 0;
         var limit = Math.Min(
             BytesUntilStall,
@@ -87,12 +87,12 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
         var count = (int)Math.Min(bytes.Length, limit);
         inner.Write(bytes[..count]);
         inner.Flush();
-        _passed += count;
+        _forwardedBytes += count;
         if (IsEnded)
             inner.ShutdownOutput(); // Directly, not with the next write.
         if (BytesUntil(plan.CutAfterOutput) == 0)
         {
-            _cutting = true;
+            _isCutting = true;
             CutWhenSent(reactor, TurnsToCut);
         }
 
@@ -103,11 +103,11 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
 
     private long BytesUntilStall => _stalledUntil is null ? BytesUntil(plan.StallOutputAfter) : long.MaxValue;
 
-    private long BytesUntil(long? limit) => limit is { } bytes ? Math.Max(0, bytes - _passed) : long.MaxValue;
+    private long BytesUntil(long? limit) => limit is { } bytes ? Math.Max(0, bytes - _forwardedBytes) : long.MaxValue;
 
     private bool IsStalled(Reactor reactor, long now)
     {
-        if (plan.StallOutputAfter is null || _passed < plan.StallOutputAfter)
+        if (plan.StallOutputAfter is null || _forwardedBytes < plan.StallOutputAfter)
             return false;
         _stalledUntil ??= plan.StallFor < TimeSpan.Zero ? long.MaxValue : now + reactor.ToTicks(plan.StallFor);
         return now < _stalledUntil;
@@ -121,7 +121,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
         reactor.Post(() =>
         {
             if (inner.UnsentBytes == 0 || turns == 0)
-                cut();
+                onCut();
             else
                 CutWhenSent(reactor, turns - 1);
         });

@@ -26,7 +26,9 @@ public sealed record FaultPlan
     /// <summary>Additional time until output is sent.</summary>
     public TimeSpan OutputDelay { get; init; }
 
-    /// <summary>Limit of bytes that arrive together, each time as a separate event. 1 is the well-known test.</summary>
+    /// <summary>
+    /// Limit of bytes that arrive together, each time as a separate event. A value of 1 delivers byte by byte.
+    /// </summary>
     public int ReadSize { get; init; }
 
     /// <summary>Resets both ends once this many bytes have arrived.</summary>
@@ -36,7 +38,7 @@ public sealed record FaultPlan
     public long? CutAfterOutput { get; init; }
 
     /// <summary>Resets both ends at this age of the connection.</summary>
-    public TimeSpan? CutAfter { get; init; }
+    public TimeSpan? CutAtAge { get; init; }
 
     /// <summary>Ends the input after this many bytes.</summary>
     public long? EndInputAfter { get; init; }
@@ -79,7 +81,7 @@ public sealed record FaultPlan
         AddIf(ReadSize > 0, $"reads of {ReadSize}");
         AddIf(CutAfterInput is not null, $"cut after {CutAfterInput} bytes in");
         AddIf(CutAfterOutput is not null, $"cut after {CutAfterOutput} bytes out");
-        AddIf(CutAfter is not null, $"cut after {CutAfter?.TotalMilliseconds} ms");
+        AddIf(CutAtAge is not null, $"cut after {CutAtAge?.TotalMilliseconds} ms");
         AddIf(EndInputAfter is not null, $"input ends after {EndInputAfter} bytes");
         AddIf(EndOutputAfter is not null, $"output ends after {EndOutputAfter} bytes");
         AddIf(StallOutputAfter is not null, $"output stalls after {StallOutputAfter} bytes");
@@ -101,7 +103,7 @@ public sealed record FaultPlan
             4 => plan with { ReadSize = random.Next(2) == 0 ? 1 : random.Next(1, 100) },
             5 => plan with { CutAfterInput = NextOffset() },
             6 => plan with { CutAfterOutput = NextOffset() },
-            7 => plan with { CutAfter = TimeSpan.FromMilliseconds(random.Next(1, 5000)) },
+            7 => plan with { CutAtAge = TimeSpan.FromMilliseconds(random.Next(1, 5000)) },
             8 => plan with { EndInputAfter = NextOffset() },
             9 => plan with { EndOutputAfter = NextOffset() },
             _ => plan with

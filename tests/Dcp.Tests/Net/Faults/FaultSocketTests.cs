@@ -16,7 +16,7 @@ public sealed class FaultSocketTests
 
     private static Transport Create(string kind) =>
         kind == "sockets"
-            ? TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets, Reactors = 1 })
+            ? TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets, ReactorCount = 1 })
             : TransportKinds.UringOrSkip(1, TimeProvider.System);
 
     /// <summary>Sends to an echo that has a plan, and says what came back and how it ended.</summary>
@@ -86,7 +86,7 @@ public sealed class FaultSocketTests
     {
         var (_, error, _) = await EchoOnceAsync(
             kind,
-            new FaultPlan { CutAfter = TimeSpan.FromMilliseconds(20), StallOutputAfter = 0 },
+            new FaultPlan { CutAtAge = TimeSpan.FromMilliseconds(20), StallOutputAfter = 0 },
             1000
         );
         Assert.Equal(SocketError.ConnectionReset, error);

@@ -12,12 +12,12 @@ public sealed class FaultTests : IAsyncDisposable
     private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     private readonly MemoryTransport _memory = new();
-    private readonly RecordingOwner _accepted = new();
+    private readonly RecordingOwner _serverSide = new();
     private FaultPlan _plan = FaultPlan.None;
 
     public async ValueTask DisposeAsync()
     {
-        Assert.Equal(0, _memory.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, _memory.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         await _memory.DisposeAsync();
     }
 
@@ -25,7 +25,7 @@ public sealed class FaultTests : IAsyncDisposable
     {
         _plan = plan;
         FaultTransport transport = new(_memory, _ => _plan);
-        transport.Listen(ServerEndPoint, ListenSettings.Default, _accepted.Attach);
+        transport.Listen(ServerEndPoint, ListenSettings.Default, _serverSide.Attach);
         return MemoryPeer.Connect(_memory, ServerEndPoint);
     }
 
@@ -33,7 +33,7 @@ public sealed class FaultTests : IAsyncDisposable
     {
         foreach (var peer in peers)
             peer.Close();
-        _accepted.RunOnReactor(connection => connection.Close());
+        _serverSide.RunOnReactor(connection => connection.Close());
         _memory.Advance(Connection.LingerTimeout * 2);
         Sessions.AssertNothingLeft(_memory);
     }
@@ -42,7 +42,7 @@ public sealed class FaultTests : IAsyncDisposable
     public void No_faults_leave_the_connection_as_it_is()
     {
         var peer = Connect(FaultPlan.None);
-        Assert.IsNotType<FaultConnection>(_accepted.Connection);
+        Assert.IsNotType<FaultConnection>(_serverSide.Connection);
         CloseAndAssertClean(peer);
     }
 
@@ -55,15 +55,15 @@ public sealed class FaultTests : IAsyncDisposable
         peer.Write("second");
         peer.Shutdown();
         _memory.Advance(TimeSpan.FromMilliseconds(5));
-        Assert.Equal("", _accepted.Text);
+        Assert.Equal("", _serverSide.Text);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.Equal("first ", _accepted.Text);
+        Assert.Equal("first ", _serverSide.Text);
         _memory.Advance(TimeSpan.FromMilliseconds(3));
-        Assert.Equal("first ", _accepted.Text);
-        Assert.False(_accepted.Connection.InputEnded);
+        Assert.Equal("first ", _serverSide.Text);
+        Assert.False(_serverSide.Connection.InputEnded);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.Equal("first second", _accepted.Text);
-        Assert.True(_accepted.Connection.InputEnded);
+        Assert.Equal("first second", _serverSide.Text);
+        Assert.True(_serverSide.Connection.InputEnded);
         CloseAndAssertClean(peer);
     }
 
@@ -71,17 +71,17 @@ public sealed class FaultTests : IAsyncDisposable
     public void Output_is_sent_after_its_delay_and_a_close_waits_for_it()
     {
         var peer = Connect(new FaultPlan { OutputDelay = TimeSpan.FromMilliseconds(10) });
-        _accepted.Write("good "u8);
+        _serverSide.Write("good "u8);
         _memory.Advance(TimeSpan.FromMilliseconds(4));
-        _accepted.Write("bye"u8);
-        _accepted.RunOnReactor(connection => connection.Close());
+        _serverSide.Write("bye"u8);
+        _serverSide.RunOnReactor(connection => connection.Close());
         _memory.Advance(TimeSpan.FromMilliseconds(5));
         Assert.Equal(0, peer.Available);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal("good "u8, peer.ReadAll());
         _memory.Advance(TimeSpan.FromMilliseconds(4));
         Assert.Equal("bye"u8, peer.ReadAll());
-        Assert.True(peer.Ended);
+        Assert.True(peer.InputEnded);
         CloseAndAssertClean(peer);
     }
 
@@ -89,13 +89,13 @@ public sealed class FaultTests : IAsyncDisposable
     public void The_delay_queue_is_bounded()
     {
         var peer = Connect(new FaultPlan { OutputDelay = TimeSpan.FromSeconds(1) });
-        _accepted.Write(new byte[200_000]);
+        _serverSide.Write(new byte[200_000]);
         _memory.Run();
-        Assert.True(_accepted.Connection.IsCongested);
-        Assert.Equal(200_000, _accepted.Connection.UnsentBytes);
+        Assert.True(_serverSide.Connection.IsCongested);
+        Assert.Equal(200_000, _serverSide.Connection.UnsentBytes);
         _memory.Advance(TimeSpan.FromSeconds(4));
         Assert.Equal(200_000, peer.Available);
-        Assert.Equal(0, _accepted.Connection.UnsentBytes);
+        Assert.Equal(0, _serverSide.Connection.UnsentBytes);
         CloseAndAssertClean(peer);
     }
 
@@ -105,8 +105,8 @@ public sealed class FaultTests : IAsyncDisposable
         var peer = Connect(new FaultPlan { ReadSize = 1 });
         peer.Write("seven..");
         _memory.Run();
-        Assert.Equal("seven..", _accepted.Text);
-        Assert.Equal([1, 1, 1, 1, 1, 1, 1], _accepted.Pieces);
+        Assert.Equal("seven..", _serverSide.Text);
+        Assert.Equal([1, 1, 1, 1, 1, 1, 1], _serverSide.PieceLengths);
         CloseAndAssertClean(peer);
     }
 
@@ -116,8 +116,8 @@ public sealed class FaultTests : IAsyncDisposable
         var peer = Connect(new FaultPlan { CutAfterInput = 5 });
         peer.Write("12345678");
         _memory.Run();
-        Assert.Equal("12345", _accepted.Text);
-        Assert.Equal(SocketError.ConnectionReset, _accepted.Connection.Error);
+        Assert.Equal("12345", _serverSide.Text);
+        Assert.Equal(SocketError.ConnectionReset, _serverSide.Connection.Error);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         CloseAndAssertClean(peer);
     }
@@ -126,9 +126,9 @@ public sealed class FaultTests : IAsyncDisposable
     public void A_cut_by_output_resets_both_ends_and_no_further_byte_arrives()
     {
         var peer = Connect(new FaultPlan { CutAfterOutput = 5 });
-        _accepted.Write("12345678"u8);
+        _serverSide.Write("12345678"u8);
         Assert.Equal("12345"u8, peer.ReadAll());
-        Assert.Equal(SocketError.ConnectionReset, _accepted.Connection.Error);
+        Assert.Equal(SocketError.ConnectionReset, _serverSide.Connection.Error);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         CloseAndAssertClean(peer);
     }
@@ -136,11 +136,11 @@ public sealed class FaultTests : IAsyncDisposable
     [Fact]
     public void A_cut_by_age_needs_no_traffic()
     {
-        var peer = Connect(new FaultPlan { CutAfter = TimeSpan.FromMilliseconds(7) });
+        var peer = Connect(new FaultPlan { CutAtAge = TimeSpan.FromMilliseconds(7) });
         _memory.Advance(TimeSpan.FromMilliseconds(6));
-        Assert.True(_accepted.Connection.IsAlive);
+        Assert.True(_serverSide.Connection.IsAlive);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.Equal(SocketError.ConnectionReset, _accepted.Connection.Error);
+        Assert.Equal(SocketError.ConnectionReset, _serverSide.Connection.Error);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         CloseAndAssertClean(peer);
     }
@@ -151,9 +151,9 @@ public sealed class FaultTests : IAsyncDisposable
         var peer = Connect(new FaultPlan { EndInputAfter = 3 });
         peer.Write("abcdef");
         _memory.Run();
-        Assert.Equal("abc", _accepted.Text);
-        Assert.True(_accepted.Connection.InputEnded);
-        _accepted.Write("still here"u8);
+        Assert.Equal("abc", _serverSide.Text);
+        Assert.True(_serverSide.Connection.InputEnded);
+        _serverSide.Write("still here"u8);
         Assert.Equal("still here"u8, peer.ReadAll());
         CloseAndAssertClean(peer);
     }
@@ -164,12 +164,12 @@ public sealed class FaultTests : IAsyncDisposable
     public void Output_that_ends_early_leaves_the_input_alone(int after)
     {
         var peer = Connect(new FaultPlan { EndOutputAfter = after });
-        _accepted.Write("abcdef"u8);
+        _serverSide.Write("abcdef"u8);
         Assert.Equal("abcdef"u8[..after], peer.ReadAll());
-        Assert.True(peer.Ended);
+        Assert.True(peer.InputEnded);
         peer.Write("go on");
         _memory.Run();
-        Assert.Equal("go on", _accepted.Text);
+        Assert.Equal("go on", _serverSide.Text);
         CloseAndAssertClean(peer);
     }
 
@@ -177,14 +177,14 @@ public sealed class FaultTests : IAsyncDisposable
     public void A_stalled_reader_congests_the_writer_until_it_continues()
     {
         var peer = Connect(new FaultPlan { StallOutputAfter = 1000, StallFor = TimeSpan.FromSeconds(2) });
-        _accepted.Write(new byte[100_000]);
+        _serverSide.Write(new byte[100_000]);
         Assert.Equal(1000, peer.ReadAll().Length);
-        Assert.True(_accepted.Connection.IsCongested);
+        Assert.True(_serverSide.Connection.IsCongested);
         _memory.Advance(TimeSpan.FromSeconds(1.9));
         Assert.Equal(0, peer.Available);
         _memory.Advance(TimeSpan.FromSeconds(0.1));
         Assert.Equal(99_000, peer.ReadAll().Length);
-        Assert.False(_accepted.Connection.IsCongested);
+        Assert.False(_serverSide.Connection.IsCongested);
         CloseAndAssertClean(peer);
     }
 
@@ -192,8 +192,8 @@ public sealed class FaultTests : IAsyncDisposable
     public void A_reader_that_stalls_forever_costs_a_closing_connection_its_linger_time()
     {
         var peer = Connect(new FaultPlan { StallOutputAfter = 0 });
-        _accepted.Write("never"u8);
-        _accepted.RunOnReactor(connection => connection.Close());
+        _serverSide.Write("never"u8);
+        _serverSide.RunOnReactor(connection => connection.Close());
         _memory.Advance(Connection.LingerTimeout);
         Assert.Equal(0, peer.Available);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
@@ -209,26 +209,26 @@ public sealed class FaultTests : IAsyncDisposable
             InputDelay = TimeSpan.FromMilliseconds(10),
             ReadSize = 1,
         });
-        transport.Listen(ServerEndPoint, ListenSettings.Default, _accepted.Attach);
+        transport.Listen(ServerEndPoint, ListenSettings.Default, _serverSide.Attach);
         var peer = MemoryPeer.Connect(memory, ServerEndPoint);
         peer.Write("on the way");
         memory.Run();
-        var from = _accepted.Connection.Reactor;
+        var from = _serverSide.Connection.Reactor;
         var target = memory.Reactors[1 - from.Index];
         Reactor? arrivedOn = null;
-        _accepted.RunOnReactor(connection => connection.MoveTo(target, moved =>
+        _serverSide.RunOnReactor(connection => connection.MoveTo(target, moved =>
             {
                 arrivedOn = Reactor.Current;
-                _accepted.Attach(moved);
+                _serverSide.Attach(moved);
             }));
         memory.Run();
         Assert.Same(target, arrivedOn);
-        Assert.Equal("", _accepted.Text);
+        Assert.Equal("", _serverSide.Text);
         memory.Advance(TimeSpan.FromMilliseconds(10));
-        Assert.Equal("on the way", _accepted.Text);
+        Assert.Equal("on the way", _serverSide.Text);
         Assert.Equal((0, 1), (from.ConnectionCount, target.ConnectionCount));
         peer.Close();
-        _accepted.RunOnReactor(connection => connection.Close());
+        _serverSide.RunOnReactor(connection => connection.Close());
         memory.Run();
         Sessions.AssertNothingLeft(memory);
     }

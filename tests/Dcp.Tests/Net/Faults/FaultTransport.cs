@@ -13,35 +13,39 @@ namespace Dcp.Tests.Net.Faults;
 public sealed class FaultTransport : Transport
 {
     private readonly Transport _inner;
-    private readonly Func<FaultConnectionInfo, FaultPlan> _choose;
-    private readonly ConcurrentQueue<string> _plans = new();
-    private int _count = -1;
+    private readonly Func<FaultConnectionInfo, FaultPlan> _choosePlan;
+    private readonly ConcurrentQueue<string> _planDescriptions = new();
+    private int _lastConnectionNumber = -1;
 
     /// <param name="choose">Returns the plan for a connection. Called on its reactor.</param>
     public FaultTransport(Transport inner, Func<FaultConnectionInfo, FaultPlan> choose)
     {
         _inner = inner;
-        _choose = choose;
+        _choosePlan = choose;
         foreach (var reactor in inner.Reactors)
             reactor.Connector = ConnectAsync;
     }
 
     /// <summary>Uses random plans (<see cref="FaultPlan.Random"/>), all from one seed.</summary>
     public FaultTransport(Transport inner, int seed)
-        : this(inner, subject => FaultPlan.Random(unchecked((seed * 1_000_003) + subject.Number))) { }
+        : this(inner, info => FaultPlan.Random(unchecked((seed * 1_000_003) + info.Number))) { }
 
     public override string Name => _inner.Name + " with faults";
 
     public override IReadOnlyList<Reactor> Reactors => _inner.Reactors;
 
     /// <summary>The plans so far, one per line, for a failing test's message. Any thread.</summary>
-    public string Describe() => string.Join(Environment.NewLine, _plans);
+    public string Describe() => string.Join(Environment.NewLine, _planDescriptions);
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
         _inner.Listen(endPoint, settings, connection =>
         {
             var plan = Choose(
-                new FaultConnectionInfo(Interlocked.Increment(ref _count), true, connection.RemoteEndPoint)
+                new FaultConnectionInfo(
+                    Interlocked.Increment(ref _lastConnectionNumber),
+                    true,
+                    connection.RemoteEndPoint
+                )
             );
             var decorated = Decorate(connection, plan);
             onAccepted(decorated);
@@ -72,12 +76,12 @@ public sealed class FaultTransport : Transport
         TimeSpan timeout
     )
     {
-        var plan = Choose(new FaultConnectionInfo(Interlocked.Increment(ref _count), false, endPoint));
+        var plan = Choose(new FaultConnectionInfo(Interlocked.Increment(ref _lastConnectionNumber), false, endPoint));
         if (plan.ConnectDelay > TimeSpan.Zero)
         {
-            var late = timeout > TimeSpan.Zero && plan.ConnectDelay >= timeout;
-            await DelayAsync(reactor, late ? timeout : plan.ConnectDelay);
-            if (late)
+            var timesOut = timeout > TimeSpan.Zero && plan.ConnectDelay >= timeout;
+            await DelayAsync(reactor, timesOut ? timeout : plan.ConnectDelay);
+            if (timesOut)
                 return ConnectResult.Failed(SocketError.TimedOut);
         }
 
@@ -95,10 +99,10 @@ public sealed class FaultTransport : Transport
         return ConnectResult.Connected(decorated);
     }
 
-    private FaultPlan Choose(FaultConnectionInfo subject)
+    private FaultPlan Choose(FaultConnectionInfo info)
     {
-        var plan = _choose(subject);
-        _plans.Enqueue($"{subject.Number} {(subject.IsAccepted ? "from" : "to")} {subject.EndPoint}: {plan}");
+        var plan = _choosePlan(info);
+        _planDescriptions.Enqueue($"{info.Number} {(info.IsAccepted ? "from" : "to")} {info.EndPoint}: {plan}");
         return plan;
     }
 }

@@ -14,13 +14,13 @@ internal sealed class RecordingOwner : IConnectionOwner
 
     internal string Text => _text.ToString();
 
-    internal List<int> Pieces { get; } = [];
+    internal List<int> PieceLengths { get; } = [];
 
     public void OnActivity(Connection connection)
     {
         if (connection.Input.IsEmpty)
             return;
-        Pieces.Add(connection.Input.Length);
+        PieceLengths.Add(connection.Input.Length);
         _text.Append(Encoding.UTF8.GetString(connection.Input));
         connection.Consume(connection.Input.Length);
     }

@@ -27,11 +27,11 @@ public sealed class DescriptorChannelTests
 
         Libc.ResourceLimit originalLimit;
         Assert.Equal(0, Libc.GetLimit(Libc.LimitOpenFiles, &originalLimit));
-        var next = DescriptorChannel.Duplicate((int)listener.Handle);
-        DescriptorChannel.Close(next);
-        var full = originalLimit with { Soft = (ulong)next };
+        var lowestFreeDescriptor = DescriptorChannel.Duplicate((int)listener.Handle);
+        DescriptorChannel.Close(lowestFreeDescriptor);
+        var exhaustedLimit = originalLimit with { Soft = (ulong)lowestFreeDescriptor };
         var error = SocketError.Success;
-        _ = Libc.SetLimit(Libc.LimitOpenFiles, &full);
+        _ = Libc.SetLimit(Libc.LimitOpenFiles, &exhaustedLimit);
         try
         {
             receiver.Receive(buffer, arrived);

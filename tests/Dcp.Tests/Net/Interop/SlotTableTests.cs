@@ -29,7 +29,7 @@ public sealed class SlotTableTests
 
     /// <summary>A reactor's own wake-up has the user data 0.</summary>
     [Fact]
-    public void When_the_generations_of_a_slot_begin_again_no_token_is_0()
+    public void No_token_is_0_after_a_slot_generation_wraps()
     {
         SlotTable<string> table = new(uint.MaxValue - 2);
         HashSet<ulong> tokens = [];

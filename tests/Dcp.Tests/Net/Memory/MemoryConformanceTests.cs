@@ -5,7 +5,7 @@ using Dcp.Tests.Net.Conformance;
 
 namespace Dcp.Tests.Net.Memory;
 
-/// <summary>The transport in memory, on threads, does what every transport must.</summary>
+/// <summary>Runs the transport conformance tests against the in-memory transport, on threads.</summary>
 public sealed class MemoryConformanceTests : TransportTests
 {
     private MemoryTransport? _memory;

@@ -21,7 +21,7 @@ public sealed class MemoryDeterminismTests
             }
         );
         List<string> trace = [];
-        async Task ServeAsync(Connection connection, int name)
+        async Task ServeAsync(Connection connection, int clientNumber)
         {
             Signal signal = new(connection.Reactor);
             connection.Owner = signal;
@@ -33,7 +33,7 @@ public sealed class MemoryDeterminismTests
                     continue;
                 }
 
-                trace.Add($"{name}:{connection.Input.Length}@{connection.Reactor.Index}");
+                trace.Add($"{clientNumber}:{connection.Input.Length}@{connection.Reactor.Index}");
                 connection.Write(connection.Input);
                 connection.Consume(connection.Input.Length);
                 connection.Flush();
@@ -41,7 +41,7 @@ public sealed class MemoryDeterminismTests
                 if (connection.UnsentBytes > 0 || connection.IsClosed)
                     continue;
                 connection.MoveTo(transport.Reactors[(connection.Reactor.Index + 1) % 3], moved =>
-                    _ = ServeAsync(moved, name)
+                    _ = ServeAsync(moved, clientNumber)
                 );
                 return;
             }

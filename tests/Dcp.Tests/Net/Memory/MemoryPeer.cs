@@ -24,18 +24,18 @@ public sealed class MemoryPeer : IConnectionOwner
     }
 
     /// <summary>
-    /// The peer's connection, on the outside reactor. Use it with <see cref="MemoryTransport.RunInContext"/>.
+    /// The peer's connection, on the test reactor. Use it with <see cref="MemoryTransport.RunInContext"/>.
     /// </summary>
     public Connection Connection { get; }
 
-    /// <summary>Called after each event, on the outside reactor. For a script that answers.</summary>
+    /// <summary>Called after each event, on the test reactor, so that a script can respond.</summary>
     public Action<MemoryPeer>? Activity { get; set; }
 
     /// <summary>The number of unread bytes.</summary>
     public int Available => _received.Count;
 
     /// <summary>The other side has ended its direction, and all its data was received.</summary>
-    public bool Ended => Connection.InputEnded;
+    public bool InputEnded => Connection.InputEnded;
 
     public SocketError Error => Connection.Error;
 
@@ -57,7 +57,7 @@ public sealed class MemoryPeer : IConnectionOwner
     }
 
     /// <summary>
-    /// Listens as a server behind the tested code. Calls <paramref name="accepted"/> on the outside reactor.
+    /// Listens as a server behind the tested code. Calls <paramref name="accepted"/> on the test reactor.
     /// </summary>
     public static Listener Listen(MemoryTransport transport, EndPoint endPoint, Action<MemoryPeer> accepted) =>
         transport.ListenOnTestReactor(endPoint, connection => accepted(new MemoryPeer(transport, connection)));
@@ -87,7 +87,7 @@ public sealed class MemoryPeer : IConnectionOwner
         if (_received.Count < count)
         {
             throw new InvalidOperationException(
-                $"{count} bytes were awaited, {_received.Count} came{(Ended ? ", then the end" : "")}{(Error == SocketError.Success ? "" : $", then {Error}")}."
+                $"{count} bytes were awaited, {_received.Count} came{(InputEnded ? ", then the end" : "")}{(Error == SocketError.Success ? "" : $", then {Error}")}."
             );
         }
 
@@ -117,7 +117,7 @@ public sealed class MemoryPeer : IConnectionOwner
     public void Resume()
     {
         _paused = false;
-        RunOnReactor(Collect);
+        RunOnReactor(CollectInput);
     }
 
     public void Shutdown() => RunOnReactor(Connection.ShutdownOutput);
@@ -128,7 +128,7 @@ public sealed class MemoryPeer : IConnectionOwner
 
     void IConnectionOwner.OnActivity(Connection connection)
     {
-        Collect();
+        CollectInput();
         Activity?.Invoke(this);
     }
 
@@ -146,7 +146,7 @@ public sealed class MemoryPeer : IConnectionOwner
         Connection.Flush();
     }
 
-    private void Collect()
+    private void CollectInput()
     {
         if (_paused)
             return;

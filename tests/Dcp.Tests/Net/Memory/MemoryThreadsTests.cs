@@ -6,14 +6,14 @@ namespace Dcp.Tests.Net.Memory;
 
 public sealed class MemoryThreadsTests
 {
-    private const int Volume = 300_000;
+    private const int TotalBytes = 300_000;
 
     private static readonly byte[] Piece = [.. Enumerable.Range(0, 250).Select(n => (byte)n)];
 
     private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     /// <summary>Sends numbered bytes as fast as they are taken, and counts those that come back in order.</summary>
-    private static async Task<int> CallAsync(Reactor reactor)
+    private static async Task<int> RunClientAsync(Reactor reactor)
     {
         var opened = await reactor.ConnectAsync(ServerEndPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
         var connection = opened.Connection!;
@@ -21,9 +21,9 @@ public sealed class MemoryThreadsTests
         connection.Owner = signal;
         var sent = 0;
         var received = 0;
-        while (received < Volume && connection.IsAlive)
+        while (received < TotalBytes && connection.IsAlive)
         {
-            for (; sent < Volume && !connection.IsCongested; sent += Piece.Length)
+            for (; sent < TotalBytes && !connection.IsCongested; sent += Piece.Length)
                 connection.Write(Piece);
             connection.Flush();
             foreach (var b in connection.Input)
@@ -33,7 +33,7 @@ public sealed class MemoryThreadsTests
             }
 
             connection.Consume(connection.Input.Length);
-            if (received < Volume)
+            if (received < TotalBytes)
                 await signal.WaitAsync();
         }
 
@@ -54,17 +54,17 @@ public sealed class MemoryThreadsTests
         );
         transport.StartThreads();
         transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
-        var calls = new Task<Task<int>>[12];
-        for (var i = 0; i < calls.Length; i++)
+        var clientTasks = new Task<Task<int>>[12];
+        for (var i = 0; i < clientTasks.Length; i++)
         {
             TaskCompletionSource<Task<int>> started = new();
             var reactor = transport.Reactors[i % 3];
-            reactor.Post(() => started.SetResult(CallAsync(reactor)));
-            calls[i] = started.Task;
+            reactor.Post(() => started.SetResult(RunClientAsync(reactor)));
+            clientTasks[i] = started.Task;
         }
 
-        foreach (var call in calls)
-            Assert.Equal(Volume, await await call);
+        foreach (var clientTask in clientTasks)
+            Assert.Equal(TotalBytes, await await clientTask);
         await transport.DisposeAsync();
         Sessions.AssertNothingLeft(transport);
     }

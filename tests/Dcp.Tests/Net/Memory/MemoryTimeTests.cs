@@ -13,15 +13,15 @@ public sealed class MemoryTimeTests : IAsyncDisposable
     public void Timers_fire_in_order_whichever_reactor_has_them()
     {
         List<string> fired = [];
-        void At(int reactor, int seconds, string name) =>
+        void ScheduleAt(int reactor, int seconds, string name) =>
             _transport
                 .Reactors[reactor]
                 .Schedule(TimeSpan.FromSeconds(seconds), () =>
                     fired.Add($"{name}@{_transport.Clock.GetTimestamp() / 10_000_000}")
                 );
-        At(0, 3, "c");
-        At(1, 1, "a");
-        At(0, 2, "b");
+        ScheduleAt(0, 3, "c");
+        ScheduleAt(1, 1, "a");
+        ScheduleAt(0, 2, "b");
         using var timer = _transport.Clock.CreateTimer(
             _ => fired.Add("clock"),
             null,
@@ -66,10 +66,10 @@ public sealed class MemoryTimeTests : IAsyncDisposable
     [Fact]
     public void A_closing_connection_waits_for_a_slow_reader_only_so_long()
     {
-        System.Net.IPEndPoint somewhere = new(System.Net.IPAddress.Loopback, 1);
+        System.Net.IPEndPoint endPoint = new(System.Net.IPAddress.Loopback, 1);
         Connection? accepted = null;
-        _transport.Listen(somewhere, ListenSettings.Default, connection => accepted = connection);
-        var peer = MemoryPeer.Connect(_transport, somewhere);
+        _transport.Listen(endPoint, ListenSettings.Default, connection => accepted = connection);
+        var peer = MemoryPeer.Connect(_transport, endPoint);
         peer.Pause();
         MemoryTransport.RunInContext(accepted!.Reactor, () =>
         {
@@ -80,6 +80,6 @@ public sealed class MemoryTimeTests : IAsyncDisposable
         Assert.Equal(1, accepted.Reactor.ConnectionCount);
         _transport.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(0, accepted.Reactor.ConnectionCount);
-        Assert.Equal(0, accepted.Reactor.Blocks.RentedCount);
+        Assert.Equal(0, accepted.Reactor.BlockPool.RentedCount);
     }
 }

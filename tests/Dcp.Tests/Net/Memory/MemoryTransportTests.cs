@@ -17,7 +17,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     {
         transport.Run();
         Sessions.AssertNothingLeft(transport);
-        Assert.Equal(0, transport.TestReactor.Blocks.RentedCount);
+        Assert.Equal(0, transport.TestReactor.BlockPool.RentedCount);
         Assert.Equal(0, transport.TestReactor.ConnectionCount);
     }
 
@@ -44,7 +44,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Port_0_becomes_a_port_and_all_addresses_are_reached_by_each()
+    public void A_wildcard_listener_on_port_0_gets_a_port_and_accepts_any_address()
     {
         var listener = _transport.Listen(new IPEndPoint(IPAddress.Any, 0), ListenSettings.Default, Sessions.Echo);
         var port = ((IPEndPoint)listener.LocalEndPoint).Port;
@@ -84,34 +84,34 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public async Task Data_sent_before_the_peer_closed_is_received_even_if_sending_to_it_fails()
     {
-        var failedFirst = 0;
+        var failedSendCount = 0;
         for (var seed = 1; seed <= 40; seed++)
         {
             await using MemoryTransport transport = new(new MemorySettings { Seed = seed });
-            Connection? far = null;
-            transport.Listen(ServerEndPoint, ListenSettings.Default, connection => far = connection);
+            Connection? accepted = null;
+            transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
             var peer = MemoryPeer.Connect(transport, ServerEndPoint);
             peer.Write("last words");
             peer.Close();
-            MemoryTransport.RunInContext(far!.Reactor, () =>
+            MemoryTransport.RunInContext(accepted!.Reactor, () =>
             {
-                far.Write("too late"u8);
-                far.Flush();
+                accepted.Write("too late"u8);
+                accepted.Flush();
             });
             transport.Run();
 
-            MemoryTransport.RunInContext(far.Reactor, () =>
+            MemoryTransport.RunInContext(accepted.Reactor, () =>
             {
-                Assert.Equal("last words"u8, far.Input);
-                Assert.False(far.IsAlive);
-                if (far.Error != SocketError.Success)
-                    failedFirst++;
-                far.Close();
+                Assert.Equal("last words"u8, accepted.Input);
+                Assert.False(accepted.IsAlive);
+                if (accepted.Error != SocketError.Success)
+                    failedSendCount++;
+                accepted.Close();
             });
             RunAndAssertClean(transport);
         }
 
-        Assert.InRange(failedFirst, 1, 40);
+        Assert.InRange(failedSendCount, 1, 40);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         peer.Write("last words");
         peer.Shutdown();
         Assert.Equal("last words"u8, peer.Read(10));
-        Assert.True(peer.Ended);
+        Assert.True(peer.InputEnded);
         Assert.Equal(SocketError.Success, peer.Error);
         peer.Close();
         RunAndAssertClean(_transport);
@@ -137,7 +137,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         MemoryTransport.RunInContext(accepted!.Reactor, accepted.Abort);
         _transport.Run();
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
-        Assert.False(peer.Ended);
+        Assert.False(peer.InputEnded);
         peer.Close();
         RunAndAssertClean(_transport);
     }
@@ -148,7 +148,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => connection.Close());
         var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         _transport.Run();
-        Assert.True(peer.Ended);
+        Assert.True(peer.InputEnded);
         peer.Write("anybody there?");
         _transport.Run();
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
@@ -212,7 +212,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         peer.Write("ping");
         peer.Read(4);
         Assert.Equal(1, _transport.Reactors[0].ConnectionCount);
-        Assert.Equal(0, _transport.Reactors[0].Blocks.RentedCount);
+        Assert.Equal(0, _transport.Reactors[0].BlockPool.RentedCount);
         peer.Close();
         RunAndAssertClean(_transport);
     }
@@ -228,7 +228,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         }
 
         Repost();
-        var error = Assert.Throws<InvalidOperationException>(() => _transport.Run(limit: 100));
+        var error = Assert.Throws<InvalidOperationException>(() => _transport.Run(maxTurns: 100));
         Assert.Contains("reactor 0: posted work", error.Message, StringComparison.Ordinal);
     }
 

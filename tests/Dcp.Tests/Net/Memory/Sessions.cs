@@ -6,7 +6,7 @@ namespace Dcp.Tests.Net.Memory;
 internal static class Sessions
 {
     /// <summary>
-    /// Sends back what comes, and reads no more while the reader of it is slow; ends when the peer does.
+    /// Echoes the input, pausing while the output is congested, until the peer ends.
     /// </summary>
     internal static async Task EchoAsync(Connection connection)
     {
@@ -38,10 +38,10 @@ internal static class Sessions
 
     internal static void Echo(Connection connection) => _ = EchoAsync(connection);
 
-    /// <summary>Every block is back and every connection gone.</summary>
+    /// <summary>Asserts that no buffer block is rented and no connection is open.</summary>
     internal static void AssertNothingLeft(Transport transport)
     {
-        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.ConnectionCount));
     }
 }

@@ -7,7 +7,9 @@ namespace Dcp.Tests.Net.Tls;
 /// <summary>Requirements of OpenSSL's security levels for certificates, and channel binding.</summary>
 public sealed class CertificateStrengthTests : IDisposable
 {
-    /// <summary>.NET makes none like it any more: openssl req -x509 -sha1 -newkey ec ...</summary>
+    /// <summary>
+    /// .NET can no longer create such a certificate. Made with: openssl req -x509 -sha1 -newkey ec ...
+    /// </summary>
     private const string SignedWithSha1 = """
         -----BEGIN CERTIFICATE-----
         MIIBeTCCASCgAwIBAgIUVFUQR+l8fXYi7RJRwHdtGeezTKowCQYHKoZIzj0EATAS
@@ -38,7 +40,7 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData(2048, "SHA256", 2, null)]
     [InlineData(2048, "SHA256", 3, "its key is too weak")]
     [InlineData(3072, "SHA256", 3, null)]
-    public void A_certificate_has_to_be_as_strong_as_the_system_wants(int bits, string hash, int level, string? problem)
+    public void A_certificate_must_meet_the_security_level(int bits, string hash, int level, string? problem)
     {
         using var certificate = Create(bits, new HashAlgorithmName(hash));
         var result = SecurityLevel.Check([certificate, Certificates.Authority], level);
@@ -48,13 +50,16 @@ public sealed class CertificateStrengthTests : IDisposable
     }
 
     [Fact]
-    public void A_signature_with_SHA1_is_too_weak_but_for_that_of_a_trusted_authority()
+    public void A_SHA1_signature_is_too_weak_except_on_a_trusted_authority()
     {
-        using var old = X509Certificate2.CreateFromPem(SignedWithSha1);
+        using var sha1Certificate = X509Certificate2.CreateFromPem(SignedWithSha1);
 
-        Assert.Contains("its signature is too weak", SecurityLevel.Check([old, Certificates.Authority], 2)!.Message);
-        Assert.Null(SecurityLevel.Check([old, Certificates.Authority], 0));
-        Assert.Null(SecurityLevel.Check([Certificates.Server, old], 2));
+        Assert.Contains(
+            "its signature is too weak",
+            SecurityLevel.Check([sha1Certificate, Certificates.Authority], 2)!.Message
+        );
+        Assert.Null(SecurityLevel.Check([sha1Certificate, Certificates.Authority], 0));
+        Assert.Null(SecurityLevel.Check([Certificates.Server, sha1Certificate], 2));
     }
 
     [Theory]

@@ -7,8 +7,8 @@ namespace Dcp.Tests.Net.Tls;
 /// <summary>Certificates for a test: an authority, and those that it issues. In PEM format, like the files.</summary>
 internal static class Certificates
 {
-    private static readonly DateTimeOffset Start = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly DateTimeOffset End = new(2120, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset NotBefore = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset NotAfter = new(2120, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     internal static X509Certificate2 Authority { get; } = CreateAuthority("Test Authority");
 
@@ -20,9 +20,9 @@ internal static class Certificates
 
     internal static X509Certificate2 Foreign { get; } = Issue(OtherAuthority, "db.example.com");
 
-    internal static X509Certificate2 Expired { get; } = Issue(Authority, "db.example.com", Start.AddYears(1));
+    internal static X509Certificate2 Expired { get; } = Issue(Authority, "db.example.com", NotBefore.AddYears(1));
 
-    internal static string GetKey(X509Certificate2 certificate) =>
+    internal static string GetKeyPem(X509Certificate2 certificate) =>
         certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
 
     private static X509Certificate2 CreateAuthority(string name)
@@ -30,7 +30,7 @@ internal static class Certificates
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        return request.CreateSelfSigned(Start, End);
+        return request.CreateSelfSigned(NotBefore, NotAfter);
     }
 
     private static X509Certificate2 Issue(X509Certificate2 authority, string name, DateTimeOffset? end = null)
@@ -41,7 +41,7 @@ internal static class Certificates
         names.AddDnsName(name);
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using var issued = request.Create(authority, Start, end ?? End, RandomNumberGenerator.GetBytes(8));
+        using var issued = request.Create(authority, NotBefore, end ?? NotAfter, RandomNumberGenerator.GetBytes(8));
         return issued.CopyWithPrivateKey(key);
     }
 }

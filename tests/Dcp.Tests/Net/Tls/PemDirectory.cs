@@ -3,7 +3,7 @@ using Dcp.Net.Tls;
 
 namespace Dcp.Tests.Net.Tls;
 
-/// <summary>A scratch directory with PEM files, gone with the test.</summary>
+/// <summary>A scratch directory with PEM files, deleted on disposal.</summary>
 internal sealed class PemDirectory : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dcp-tls-");
@@ -19,15 +19,15 @@ internal sealed class PemDirectory : IDisposable
 
     internal string GetPath(string name) => Path.Combine(_directory.FullName, name);
 
-    /// <summary>Files with a certificate, its key, and the authorities that are trusted.</summary>
-    internal TlsFiles Files(X509Certificate2? certificate, params X509Certificate2[] authorities) =>
+    /// <summary>Writes a certificate, its key and the trusted authorities to files.</summary>
+    internal TlsFiles WriteTlsFiles(X509Certificate2? certificate, params X509Certificate2[] authorities) =>
         new()
         {
-            Certificate = certificate is null
+            CertificateFile = certificate is null
                 ? null
                 : Write($"{Guid.NewGuid()}.crt", certificate.ExportCertificatePem()),
-            Key = certificate is null ? null : Write($"{Guid.NewGuid()}.key", Certificates.GetKey(certificate)),
-            Authorities =
+            KeyFile = certificate is null ? null : Write($"{Guid.NewGuid()}.key", Certificates.GetKeyPem(certificate)),
+            AuthoritiesFile =
                 authorities.Length == 0
                     ? null
                     : Write(

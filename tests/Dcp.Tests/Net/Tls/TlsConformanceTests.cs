@@ -4,15 +4,15 @@ using Dcp.Tests.Net.Conformance;
 
 namespace Dcp.Tests.Net.Tls;
 
-/// <summary>A connection with TLS is a connection: what must be true of one stays true.</summary>
+/// <summary>Runs the transport conformance tests with TLS on every connection.</summary>
 public abstract class TlsConformanceTests : TransportTests
 {
 #if DEBUG
-    /// <summary>Unoptimized async methods are objects; with optimization there is nothing.</summary>
+    /// <summary>Debug builds allocate async state machines; optimized builds allocate nothing.</summary>
     protected override int AllocatedPerEcho => 512;
 #endif
 
-    /// <summary>The connection below may be full up to its own limit, and accept one more block.</summary>
+    /// <summary>The inner connection may be full up to its own limit, and accept one more block.</summary>
     protected override int MaxUnsent => (2 * Connection.HighWaterMark) + (64 * 1024);
 
     /// <summary>Handshakes cost milliseconds.</summary>

@@ -47,7 +47,7 @@ public sealed class TlsDataTests : IDisposable
     }
 
     [Fact]
-    public void One_byte_reads_below_are_put_together_again()
+    public void One_byte_reads_of_the_inner_connection_are_reassembled()
     {
         var pair = NewPair(null, memory => new FaultTransport(memory, _ => new FaultPlan { ReadSize = 1 })).Handshake();
         var sent = RandomBytes(20_000);
@@ -111,10 +111,10 @@ public sealed class TlsDataTests : IDisposable
     [Fact]
     public void A_close_without_close_notify_is_an_error_but_earlier_data_arrives()
     {
-        // The client's output ends somewhere in its data: the server sees a clean end of the connection below.
-        var after = 5000;
-        var pair = NewPair(null, memory => new FaultTransport(memory, subject =>
-                subject.IsAccepted ? FaultPlan.None : new FaultPlan { EndOutputAfter = after }
+        // The client's output ends somewhere in its data: the server sees a clean end of the inner connection.
+        var cutAfterBytes = 5000;
+        var pair = NewPair(null, memory => new FaultTransport(memory, info =>
+                info.IsAccepted ? FaultPlan.None : new FaultPlan { EndOutputAfter = cutAfterBytes }
             ))
             .Handshake();
         var sent = RandomBytes(3000);
@@ -131,15 +131,15 @@ public sealed class TlsDataTests : IDisposable
     public void Bytes_that_were_changed_on_the_way_break_the_connection()
     {
         var pair = NewPair();
-        Connection? below = null;
-        pair.Listen(pair.NewServer(), connection => below = connection);
+        Connection? inner = null;
+        pair.Listen(pair.NewServer(), connection => inner = connection);
         pair.Connect(pair.NewTarget());
 
         // A record that was not made with the key.
-        pair.RunOn(below!, () =>
+        pair.RunOn(inner!, () =>
         {
-            below!.Write([23, 3, 3, 0, 20, .. new byte[20]]);
-            below.Flush();
+            inner!.Write([23, 3, 3, 0, 20, .. new byte[20]]);
+            inner.Flush();
         });
         Assert.Equal(SocketError.ConnectionAborted, pair.Client.Error);
         Assert.NotNull(pair.Client.Problem);
@@ -155,13 +155,13 @@ public sealed class TlsDataTests : IDisposable
     public void Bytes_that_are_no_record_break_the_connection()
     {
         var pair = NewPair();
-        Connection? below = null;
-        pair.Listen(pair.NewServer(), connection => below = connection);
+        Connection? inner = null;
+        pair.Listen(pair.NewServer(), connection => inner = connection);
         pair.Connect(pair.NewTarget());
-        pair.RunOn(below!, () =>
+        pair.RunOn(inner!, () =>
         {
-            below!.Write("plain text"u8);
-            below.Flush();
+            inner!.Write("plain text"u8);
+            inner.Flush();
         });
         Assert.Equal(SocketError.ConnectionAborted, pair.Client.Error);
         Assert.Contains("not a TLS record", pair.Client.Problem, StringComparison.Ordinal);
@@ -196,8 +196,8 @@ public sealed class TlsDataTests : IDisposable
     [Fact]
     public void A_reader_that_stalls_forever_costs_a_closing_connection_its_linger_time()
     {
-        var pair = NewPair(null, memory => new FaultTransport(memory, subject =>
-                subject.IsAccepted ? new FaultPlan { StallOutputAfter = 20_000 } : FaultPlan.None
+        var pair = NewPair(null, memory => new FaultTransport(memory, info =>
+                info.IsAccepted ? new FaultPlan { StallOutputAfter = 20_000 } : FaultPlan.None
             ))
             .Handshake();
         pair.RunOn(pair.Server, () =>
@@ -215,21 +215,21 @@ public sealed class TlsDataTests : IDisposable
     public void An_idle_connection_holds_no_buffer()
     {
         var pair = NewPair().Handshake();
-        Assert.Equal(0, pair.Memory.Reactors[0].Blocks.RentedCount); // session tickets have come and gone
+        Assert.Equal(0, pair.Memory.Reactors[0].BlockPool.RentedCount); // session tickets have come and gone
         pair.Send(pair.Client, "ping"u8.ToArray());
         pair.ReadAvailable(pair.Server);
-        Assert.Equal(0, pair.Memory.Reactors[0].Blocks.RentedCount);
+        Assert.Equal(0, pair.Memory.Reactors[0].BlockPool.RentedCount);
         pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void A_connection_moves_with_the_one_below()
+    public void A_TLS_connection_moves_between_reactors_with_its_inner_connection()
     {
         var pair = NewPair(new MemorySettings { Reactors = 2 }).Handshake();
         var client = pair.Client;
         for (var round = 0; round < 6; round++)
         {
-            // In every other round with half a conversation under way.
+            // Every other round moves the connection with unread input.
             if (round % 2 == 0)
                 pair.Send(pair.Server, "early"u8.ToArray());
             var target = pair.Memory.Reactors[1 - client.Reactor.Index];

@@ -20,7 +20,7 @@ public sealed class TlsFilesTests : IDisposable
         );
     }
 
-    private string CertificateFile(X509Certificate2 certificate) =>
+    private string WriteCertificate(X509Certificate2 certificate) =>
         _files.Write("some.crt", certificate.ExportCertificatePem());
 
     [Fact]
@@ -29,8 +29,8 @@ public sealed class TlsFilesTests : IDisposable
         var chain = Certificates.Server.ExportCertificatePem() + "\n" + Certificates.Authority.ExportCertificatePem();
         TlsFiles files = new()
         {
-            Certificate = _files.Write("chain.crt", chain),
-            Key = _files.Write("a.key", Certificates.GetKey(Certificates.Server)),
+            CertificateFile = _files.Write("chain.crt", chain),
+            KeyFile = _files.Write("a.key", Certificates.GetKeyPem(Certificates.Server)),
         };
         Assert.Empty(files.LoadServer(false).Problems);
         var certificate = files.LoadCertificate().Value!.TargetCertificate;
@@ -41,9 +41,10 @@ public sealed class TlsFilesTests : IDisposable
     [Fact]
     public void Certificate_and_key_may_share_a_file()
     {
-        var both = Certificates.GetKey(Certificates.Server) + "\n" + Certificates.Server.ExportCertificatePem();
+        var combinedPem =
+            Certificates.GetKeyPem(Certificates.Server) + "\n" + Certificates.Server.ExportCertificatePem();
         Assert.Empty(
-            new TlsFiles { Certificate = _files.Write("both.pem", both) }
+            new TlsFiles { CertificateFile = _files.Write("both.pem", combinedPem) }
                 .LoadServer(false)
                 .Problems
         );
@@ -61,21 +62,21 @@ public sealed class TlsFilesTests : IDisposable
     {
         var files = new TlsFiles
         {
-            Certificate = _files.GetPath("no.crt"),
-            Key = _files.GetPath("no.key"),
-            Authorities = _files.GetPath("no.ca"),
+            CertificateFile = _files.GetPath("no.crt"),
+            KeyFile = _files.GetPath("no.key"),
+            AuthoritiesFile = _files.GetPath("no.ca"),
         };
         var loaded = files.LoadServer(true);
-        AssertProblem(files.Certificate, "No such file or directory", loaded);
-        AssertProblem(files.Authorities, "No such file or directory", loaded);
+        AssertProblem(files.CertificateFile, "No such file or directory", loaded);
+        AssertProblem(files.AuthoritiesFile, "No such file or directory", loaded);
     }
 
     [Fact]
-    public void A_directory_is_no_file() =>
+    public void A_directory_in_place_of_a_file_is_reported() =>
         AssertProblem(
             _files.GetPath(""),
             "cannot be read",
-            new TlsFiles { Authorities = _files.GetPath("") }.LoadClient(TlsVerifyMode.Authority)
+            new TlsFiles { AuthoritiesFile = _files.GetPath("") }.LoadClient(TlsVerifyMode.Authority)
         );
 
     [Fact]
@@ -85,7 +86,7 @@ public sealed class TlsFilesTests : IDisposable
         AssertProblem(
             file,
             "no certificate in PEM format",
-            new TlsFiles { Authorities = file }.LoadClient(TlsVerifyMode.Authority)
+            new TlsFiles { AuthoritiesFile = file }.LoadClient(TlsVerifyMode.Authority)
         );
     }
 
@@ -96,18 +97,18 @@ public sealed class TlsFilesTests : IDisposable
         AssertProblem(
             file,
             "invalid certificate",
-            new TlsFiles { Authorities = file }.LoadClient(TlsVerifyMode.Authority)
+            new TlsFiles { AuthoritiesFile = file }.LoadClient(TlsVerifyMode.Authority)
         );
     }
 
     [Fact]
     public void A_key_of_another_certificate_is_detected()
     {
-        var key = _files.Write("other.key", Certificates.GetKey(Certificates.Client));
+        var key = _files.Write("other.key", Certificates.GetKeyPem(Certificates.Client));
         AssertProblem(
             key,
             "does not match",
-            new TlsFiles { Certificate = CertificateFile(Certificates.Server), Key = key }.LoadServer(false)
+            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = key }.LoadServer(false)
         );
     }
 
@@ -119,7 +120,7 @@ public sealed class TlsFilesTests : IDisposable
         AssertProblem(
             key,
             "of the wrong type",
-            new TlsFiles { Certificate = CertificateFile(Certificates.Server), Key = key }.LoadServer(false)
+            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = key }.LoadServer(false)
         );
     }
 
@@ -136,14 +137,14 @@ public sealed class TlsFilesTests : IDisposable
         AssertProblem(
             key,
             "encrypted",
-            new TlsFiles { Certificate = CertificateFile(Certificates.Server), Key = key }.LoadServer(false)
+            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = key }.LoadServer(false)
         );
     }
 
     [Fact]
     public void A_file_without_a_key_is_reported_as_such()
     {
-        var certificate = CertificateFile(Certificates.Server);
-        AssertProblem(certificate, "no private key", new TlsFiles { Certificate = certificate }.LoadServer(false));
+        var certificate = WriteCertificate(Certificates.Server);
+        AssertProblem(certificate, "no private key", new TlsFiles { CertificateFile = certificate }.LoadServer(false));
     }
 }

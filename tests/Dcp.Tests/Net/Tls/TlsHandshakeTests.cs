@@ -19,7 +19,7 @@ public sealed class TlsHandshakeTests : IDisposable
     public void Both_sides_report_the_same_negotiated_parameters(SslProtocols protocol)
     {
         SslApplicationProtocol alpn = new("postgresql");
-        _pair.Listen(_pair.NewServer(adapt: files => files with { Protocols = protocol, Protocol = alpn }));
+        _pair.Listen(_pair.NewServer(adapt: files => files with { Protocols = protocol, AlpnProtocol = alpn }));
         _pair.Connect(_pair.NewTarget(protocol: alpn));
 
         Assert.Equal(protocol, _pair.Client.Protocol);
@@ -60,8 +60,8 @@ public sealed class TlsHandshakeTests : IDisposable
         Assert.Equal(TlsFailure.Certificate, _pair.ServerResult.Failure);
         Assert.Contains(reason, _pair.ServerResult.Error, StringComparison.Ordinal);
 
-        // In TLS 1.3 the client is done before the server has looked at its certificate: the refusal comes as the first
-        // answer.
+        // In TLS 1.3 the client is done before the server has looked at its certificate: the alert arrives after the
+        // client's handshake.
         Assert.NotNull(_pair.Client.Problem);
         Assert.False(_pair.Client.IsAlive);
         _pair.CloseAndAssertClean();
@@ -120,7 +120,7 @@ public sealed class TlsHandshakeTests : IDisposable
     }
 
     [Fact]
-    public void No_check_takes_any_certificate()
+    public void Without_verification_any_certificate_is_accepted()
     {
         _pair.Listen(_pair.NewServer(Certificates.Foreign));
         _pair.Connect(_pair.NewTarget(TlsVerifyMode.None));
@@ -172,7 +172,7 @@ public sealed class TlsHandshakeTests : IDisposable
     }
 
     [Fact]
-    public void Half_a_hello_and_silence_is_a_timeout()
+    public void An_incomplete_ClientHello_times_out()
     {
         _pair.Listen(_pair.NewServer());
         var peer = _pair.ConnectPlain();
@@ -200,7 +200,7 @@ public sealed class TlsHandshakeTests : IDisposable
     }
 
     [Fact]
-    public void A_client_that_leaves_in_between_is_an_end()
+    public void A_client_that_disconnects_mid_handshake_is_reported_as_closed()
     {
         _pair.Listen(_pair.NewServer());
         var peer = _pair.ConnectPlain();

@@ -9,7 +9,7 @@ using Dcp.Tests.Net.Conformance;
 namespace Dcp.Tests.Net.Tls;
 
 /// <summary>
-/// The records of TLS 1.3 in a talk with other programs' TLS: OpenSSL's, GnuTLS's and that of Firefox (NSS).
+/// Tests dcp's TLS 1.3 records against the clients of OpenSSL, GnuTLS and NSS.
 /// </summary>
 [Collection<StartsProcesses>]
 public sealed class TlsInteropTests : IDisposable
@@ -19,10 +19,10 @@ public sealed class TlsInteropTests : IDisposable
     private const string Nss = "tstclnt -D -o -f -V tls1.3:tls1.3 -h 127.0.0.1 -p {0}";
 
     /// <summary>Longer than two records.</summary>
-    private const int LongLine = 40_000;
+    private const int LongLineLength = 40_000;
 
     /// <summary>GnuTLS's program sends no more of a line than its first record holds.</summary>
-    private const int LineOfOneSmallRecord = 400;
+    private const int ShortLineLength = 400;
 
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(1);
 
@@ -31,8 +31,9 @@ public sealed class TlsInteropTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     /// <param name="command">With the port in place of {0}.</param>
-    /// <param name="newKeys">A line by which the program renews its key; it may ask for one of ours.</param>
-    /// <param name="done">The program's output after success.</param>
+    /// <param name="rekeyCommand">An input line that makes the program send a KeyUpdate, which may request
+    /// ours.</param>
+    /// <param name="rekeyOutput">The program's output after success.</param>
     [Theory]
     [InlineData(OpenSsl)]
     [InlineData(OpenSsl, false)]
@@ -44,17 +45,17 @@ public sealed class TlsInteropTests : IDisposable
     [InlineData(GnuTls + " --inline-commands", true, "^rekey1^", "- Rekey was completed")]
     [InlineData(GnuTls + " --inline-commands", true, "^rekey^", "- Rekey was completed")]
     [InlineData(Nss)]
-    public async Task Another_programs_records_are_read_and_ours_by_it(
+    public async Task Records_interoperate_with_other_TLS_implementations(
         string command,
-        bool sealsRecords = true,
-        string? newKeys = null,
-        string done = ""
+        bool usesBuiltinRecords = true,
+        string? rekeyCommand = null,
+        string rekeyOutput = ""
     )
     {
         var name = command.Split(' ')[0];
         Assert.SkipUnless(File.Exists($"/usr/bin/{name}"), $"there is no {name}");
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets });
-        var files = _files.Files(Certificates.Server) with { UsesBuiltinRecords = sealsRecords };
+        var files = _files.WriteTlsFiles(Certificates.Server) with { UsesBuiltinRecords = usesBuiltinRecords };
         var server = TlsPair.AssertLoaded(files.LoadServer(false));
         var listener = transport.Listen(new IPEndPoint(IPAddress.Loopback, 0), ListenSettings.Default, connection =>
             _ = ServeAsync(connection, server)
@@ -73,12 +74,12 @@ public sealed class TlsInteropTests : IDisposable
             for (var round = 0; round < 6; round++)
             {
                 var size = command.Contains("--recordsize=", StringComparison.Ordinal)
-                    ? LineOfOneSmallRecord
-                    : LongLine;
+                    ? ShortLineLength
+                    : LongLineLength;
                 var line = $"{round}:{new string((char)('a' + round), round % 2 == 1 ? size : 20)}";
                 await SendAndExpectAsync(program, line, line);
-                if (newKeys is not null)
-                    await SendAndExpectAsync(program, newKeys, done);
+                if (rekeyCommand is not null)
+                    await SendAndExpectAsync(program, rekeyCommand, rekeyOutput);
             }
         }
         finally

@@ -56,40 +56,40 @@ internal sealed class TlsPair : IDisposable
         Func<TlsFiles, TlsFiles>? adapt = null
     )
     {
-        var files = _files.Files(certificate ?? Certificates.Server, Certificates.Authority);
+        var files = _files.WriteTlsFiles(certificate ?? Certificates.Server, Certificates.Authority);
         return AssertLoaded((adapt?.Invoke(files) ?? files).LoadServer(requestClientCertificate));
     }
 
     internal TlsTarget NewTarget(
-        TlsVerifyMode check = TlsVerifyMode.AuthorityAndName,
+        TlsVerifyMode verifyMode = TlsVerifyMode.AuthorityAndName,
         string host = "db.example.com",
         X509Certificate2? certificate = null,
         SslApplicationProtocol? protocol = null,
         Func<TlsFiles, TlsFiles>? adapt = null
     )
     {
-        var files = _files.Files(certificate, Certificates.Authority);
-        return new TlsTarget(AssertLoaded((adapt?.Invoke(files) ?? files).LoadClient(check)), host, protocol);
+        var files = _files.WriteTlsFiles(certificate, Certificates.Authority);
+        return new TlsTarget(AssertLoaded((adapt?.Invoke(files) ?? files).LoadClient(verifyMode)), host, protocol);
     }
 
     /// <summary>
-    /// Accepts TLS connections; <paramref name="before"/> is called with each connection before its handshake.
+    /// Accepts TLS connections; <paramref name="beforeHandshake"/> is called with each connection before its handshake.
     /// </summary>
-    internal void Listen(TlsServer server, Action<Connection>? before = null) =>
+    internal void Listen(TlsServer server, Action<Connection>? beforeHandshake = null) =>
         Transport.Listen(ServerEndPoint, ListenSettings.Default, connection =>
         {
-            before?.Invoke(connection);
+            beforeHandshake?.Invoke(connection);
             _ = AcceptAsync(connection, server);
         });
 
-    /// <summary>Connects and shakes hands, as far as that goes without time passing.</summary>
+    /// <summary>Connects and runs the handshake as far as possible without advancing the clock.</summary>
     internal void Connect(TlsTarget target)
     {
         Transport.Reactors[0].Post(() => _ = ConnectAsync(target));
         Memory.Run();
     }
 
-    /// <summary>Both sides, with certificates that fit.</summary>
+    /// <summary>Completes a handshake on both sides, with valid certificates.</summary>
     internal TlsPair Handshake()
     {
         Listen(NewServer());
@@ -123,7 +123,7 @@ internal sealed class TlsPair : IDisposable
         return bytes;
     }
 
-    /// <summary>Closes what there is, and looks whether anything is left.</summary>
+    /// <summary>Closes both sides, and asserts that no connection or buffer is left.</summary>
     internal void CloseAndAssertClean()
     {
         if (ClientResult.Connection is { } client)

@@ -11,7 +11,7 @@ using Dcp.Net.Tls;
 
 namespace Dcp.Tests.Net.Tls;
 
-/// <summary>The records of TLS 1.3 that are sealed here, against each other and against OpenSSL.</summary>
+/// <summary>Tests dcp's own TLS 1.3 record layer against itself and against OpenSSL.</summary>
 public sealed partial class TlsRecordTests : IDisposable
 {
     private readonly TlsPair _pair = new();
@@ -33,11 +33,11 @@ public sealed partial class TlsRecordTests : IDisposable
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_records")]
     private static extern ref TlsRecords RecordsOf(TlsConnection connection);
 
-    private static RecordKey Key(bool seals, byte seed, ulong sequence = 0) =>
+    private static RecordKey CreateKey(bool encrypts, byte seed, ulong sequence = 0) =>
         new(
             RecordSuite.Find(TlsCipherSuite.TLS_AES_128_GCM_SHA256)!,
             Enumerable.Repeat(seed, 32).ToArray(),
-            seals,
+            encrypts,
             sequence
         );
 
@@ -70,7 +70,7 @@ public sealed partial class TlsRecordTests : IDisposable
         );
         var peer = _pair.ConnectPlain();
         _pair.Memory.Run();
-        peer.Connection.Owner = null; // it would read
+        peer.Connection.Owner = null; // the peer would consume the input
         return (peer.Connection, accepted!);
     }
 
@@ -111,13 +111,13 @@ public sealed partial class TlsRecordTests : IDisposable
         _pair.Send(_pair.Client, sent);
         Assert.Equal(sent, _pair.ReadAvailable(_pair.Server));
 
-        // OpenSSL knows how small.
+        // With a maximum fragment length, OpenSSL handles the records.
         Assert.Equal(size != 0, RecordsOf(_pair.Server) is OpenSslRecords);
         _pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void OpenSSL_seals_all_records_where_the_files_say_so()
+    public void OpenSSL_encrypts_all_records_when_builtin_records_are_off()
     {
         _pair.Listen(_pair.NewServer(adapt: files => files with { UsesBuiltinRecords = false }));
         _pair.Connect(_pair.NewTarget(adapt: files => files with { UsesBuiltinRecords = false }));
@@ -156,11 +156,11 @@ public sealed partial class TlsRecordTests : IDisposable
     }
 
     [Fact]
-    public void A_key_that_has_sealed_enough_is_renewed_and_no_byte_is_lost()
+    public void A_key_is_renewed_at_its_record_limit_and_no_byte_is_lost()
     {
         var (one, other) = Connect();
-        using Tls13Records client = new(false, Key(false, 1), Key(true, 2), recordsPerKey: 3);
-        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 2), recordsPerKey: 3);
+        using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         var sent = RandomBytes(20_000);
         List<byte> received = [];
         for (var position = 0; position < sent.Length; position += 400)
@@ -175,7 +175,7 @@ public sealed partial class TlsRecordTests : IDisposable
 
         Assert.Equal(sent, received);
 
-        // 50 parts, and a new key after every third: the last but one part has begun one.
+        // 50 parts, and a new key after every third: the last key has encrypted two records.
         Assert.Equal(2UL, client.ExportState([]).WriteSequence);
         Assert.Equal(client.ExportState([]).WriteSecret, server.ExportState([]).ReadSecret);
         one.Close();
@@ -207,15 +207,15 @@ public sealed partial class TlsRecordTests : IDisposable
             new RecordKey(suite, server.ClientSecret, encrypts: false, 0),
             new RecordKey(suite, server.ServerSecret, encrypts: true, (ulong)TlsRecord.Count(fromServer.WrittenSpan))
         );
-        using OpenSslRecords library = new(client);
-        _ = DecryptAll(library, Deliver(other, one, fromServer.WrittenSpan.ToArray()));
+        using OpenSslRecords openSslRecords = new(client);
+        _ = DecryptAll(openSslRecords, Deliver(other, one, fromServer.WrittenSpan.ToArray()));
         for (var round = 0; round < 4; round++)
         {
             Assert.Equal(1, UpdateKeys(SslOf(client), round % 2));
             var request = RandomBytes(100 + round);
             _pair.RunOn(one, () =>
             {
-                Assert.True(library.Encrypt(request, one), library.Problem);
+                Assert.True(openSslRecords.Encrypt(request, one), openSslRecords.Problem);
                 one.Flush();
             });
             Assert.Equal(request, DecryptAll(records, other));
@@ -224,7 +224,7 @@ public sealed partial class TlsRecordTests : IDisposable
                 Assert.True(records.Encrypt(request, other));
                 other.Flush();
             });
-            Assert.Equal(request, DecryptAll(library, one));
+            Assert.Equal(request, DecryptAll(openSslRecords, one));
         }
 
         one.Close();
@@ -236,8 +236,8 @@ public sealed partial class TlsRecordTests : IDisposable
     public void A_record_out_of_order_is_rejected()
     {
         var (one, other) = Connect();
-        using Tls13Records client = new(false, Key(false, 1), Key(true, 2, sequence: 1));
-        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 2, sequence: 1));
+        using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         _pair.RunOn(one, () =>
         {
             Assert.True(client.Encrypt("replayed"u8, one));
@@ -260,8 +260,8 @@ public sealed partial class TlsRecordTests : IDisposable
     public void A_connection_resumes_from_its_exported_state()
     {
         var (one, other) = Connect();
-        using Tls13Records client = new(false, Key(false, 1), Key(true, 2));
-        Tls13Records server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 2));
+        Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         for (var round = 0; round < 3; round++)
         {
             var sent = RandomBytes(50);
@@ -304,9 +304,9 @@ public sealed partial class TlsRecordTests : IDisposable
     )
     {
         var (one, other) = Connect();
-        using Tls13Records client = new(false, Key(false, 1), Key(true, 9));
-        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
-        using var key = Key(true, 2);
+        using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 9));
+        using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
+        using var key = CreateKey(true, 2);
         byte[] sent = [.. Encrypt(key, type, content), .. nextType > 0 ? Encrypt(key, nextType, next) : []];
         List<RecordContent> kinds = [];
 
@@ -326,9 +326,9 @@ public sealed partial class TlsRecordTests : IDisposable
     public void A_record_has_16_KB_at_most(int size, string? alert)
     {
         var (one, other) = Connect();
-        using Tls13Records client = new(false, Key(false, 1), Key(true, 9));
-        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
-        using var key = Key(true, 2);
+        using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 9));
+        using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
+        using var key = CreateKey(true, 2);
         List<RecordContent> kinds = [];
 
         var received = DecryptAll(server, Deliver(one, other, Encrypt(key, 23, new string('x', size))), kinds);
@@ -343,11 +343,11 @@ public sealed partial class TlsRecordTests : IDisposable
     [Theory]
     [InlineData(0, 33)]
     [InlineData(10, 200)]
-    public void Keys_may_be_renewed_forever_but_not_all_at_once(int secondsBetween, int count)
+    public void Key_updates_are_limited_in_rate_but_not_in_number(int secondsBetween, int count)
     {
         var (one, other) = Connect();
-        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
-        using var key = Key(true, 2);
+        using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
+        using var key = CreateKey(true, 2);
         List<RecordContent> kinds = [];
         for (var i = 0; i < count; i++)
         {

@@ -14,7 +14,7 @@ public sealed class TlsSeedTests
     {
         FaultTransport? faults = null;
         using TlsPair pair = new(new MemorySettings { Reactors = 2, Seed = seed }, memory =>
-            faults = new FaultTransport(memory, subject => FaultPlan.Random(unchecked((seed * 31) + subject.Number)))
+            faults = new FaultTransport(memory, info => FaultPlan.Random(unchecked((seed * 31) + info.Number)))
         );
         pair.Listen(pair.NewServer());
         pair.Connect(pair.NewTarget());

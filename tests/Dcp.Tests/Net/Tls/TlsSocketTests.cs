@@ -10,7 +10,7 @@ namespace Dcp.Tests.Net.Tls;
 /// <summary>TLS where nothing is simulated: threads, the kernel's sockets, real time.</summary>
 public sealed class TlsSocketTests : IDisposable
 {
-    private const int Volume = 50_000_000;
+    private const int TotalBytes = 50_000_000;
 
     private static readonly IPEndPoint AnyPort = new(IPAddress.Loopback, 0);
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(1);
@@ -43,10 +43,10 @@ public sealed class TlsSocketTests : IDisposable
     private static async Task<bool> SendAndReceiveAsync(Connection connection, byte[] sent)
     {
         Duplex duplex = new(connection);
-        var receiving = ReceiveAsync(connection, duplex.Reads, sent.Length);
-        var sending = SendAsync(connection, duplex.Writes, sent, new Random(1));
-        Assert.True(await sending);
-        var received = await receiving;
+        var receiveTask = ReceiveAsync(connection, duplex.ReadSignal, sent.Length);
+        var sendTask = SendAsync(connection, duplex.WriteSignal, sent, new Random(1));
+        Assert.True(await sendTask);
+        var received = await receiveTask;
         connection.Close();
         return received.AsSpan().SequenceEqual(sent);
     }
@@ -57,11 +57,11 @@ public sealed class TlsSocketTests : IDisposable
         {
             await RunOn(reactor, async () =>
             {
-                Signal passed = new(reactor);
-                for (var i = 0; i < 6000 && (reactor.ConnectionCount > 0 || reactor.Blocks.RentedCount > 0); i++)
+                Signal delayElapsed = new(reactor);
+                for (var i = 0; i < 6000 && (reactor.ConnectionCount > 0 || reactor.BlockPool.RentedCount > 0); i++)
                 {
-                    reactor.Schedule(TimeSpan.FromMilliseconds(10), passed.Set);
-                    await passed.WaitAsync();
+                    reactor.Schedule(TimeSpan.FromMilliseconds(10), delayElapsed.Set);
+                    await delayElapsed.WaitAsync();
                 }
 
                 Assert.Equal(0, reactor.ConnectionCount);
@@ -69,7 +69,7 @@ public sealed class TlsSocketTests : IDisposable
             });
         }
 
-        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
     }
 
     [Theory]
@@ -77,11 +77,13 @@ public sealed class TlsSocketTests : IDisposable
     public async Task Much_data_goes_both_ways_at_once(string kind)
     {
         await using var transport = Create(kind);
-        var sent = new byte[Volume];
+        var sent = new byte[TotalBytes];
         new Random(5).NextBytes(sent);
-        var server = TlsPair.AssertLoaded(_files.Files(Certificates.Server).LoadServer(false));
+        var server = TlsPair.AssertLoaded(_files.WriteTlsFiles(Certificates.Server).LoadServer(false));
         TlsTarget client = new(
-            TlsPair.AssertLoaded(_files.Files(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)),
+            TlsPair.AssertLoaded(
+                _files.WriteTlsFiles(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)
+            ),
             "db.example.com"
         );
         TaskCompletionSource<bool> served = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -108,9 +110,11 @@ public sealed class TlsSocketTests : IDisposable
     public async Task Each_failure_of_a_handshake_has_its_own_reason(string kind)
     {
         await using var transport = Create(kind);
-        var server = TlsPair.AssertLoaded(_files.Files(Certificates.Foreign).LoadServer(false));
+        var server = TlsPair.AssertLoaded(_files.WriteTlsFiles(Certificates.Foreign).LoadServer(false));
         TlsTarget client = new(
-            TlsPair.AssertLoaded(_files.Files(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)),
+            TlsPair.AssertLoaded(
+                _files.WriteTlsFiles(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)
+            ),
             "db.example.com"
         );
         TaskCompletionSource<TlsFailure>? served = null;
@@ -125,7 +129,7 @@ public sealed class TlsSocketTests : IDisposable
         var listener = transport.Listen(AnyPort, ListenSettings.Default, connection => _ = ServeAsync(connection));
         var reactor = transport.Reactors[0];
 
-        async Task<TlsFailure> PlainAsync(byte[] hello)
+        async Task<TlsFailure> SendPlainAsync(byte[] hello)
         {
             served = new TaskCompletionSource<TlsFailure>(TaskCreationOptions.RunContinuationsAsynchronously);
             await RunOn(reactor, async () =>
@@ -141,9 +145,9 @@ public sealed class TlsSocketTests : IDisposable
             return await served.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken);
         }
 
-        Assert.Equal(TlsFailure.Timeout, await PlainAsync([22, 3, 1, 1, 0]));
+        Assert.Equal(TlsFailure.Timeout, await SendPlainAsync([22, 3, 1, 1, 0]));
         limit = TestTimeout;
-        Assert.Equal(TlsFailure.NotTls, await PlainAsync("GET / HTTP/1.1\r\n"u8.ToArray()));
+        Assert.Equal(TlsFailure.NotTls, await SendPlainAsync("GET / HTTP/1.1\r\n"u8.ToArray()));
 
         served = new TaskCompletionSource<TlsFailure>(TaskCreationOptions.RunContinuationsAsynchronously);
         var rejected = await RunOn(reactor, async () =>

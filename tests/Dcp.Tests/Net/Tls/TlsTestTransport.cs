@@ -17,9 +17,11 @@ internal sealed class TlsTestTransport : Transport
     {
         _inner = inner;
         using PemDirectory files = new();
-        _server = TlsPair.AssertLoaded(files.Files(Certificates.Server).LoadServer(false));
+        _server = TlsPair.AssertLoaded(files.WriteTlsFiles(Certificates.Server).LoadServer(false));
         _client = new TlsTarget(
-            TlsPair.AssertLoaded(files.Files(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)),
+            TlsPair.AssertLoaded(
+                files.WriteTlsFiles(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)
+            ),
             "db.example.com"
         );
         foreach (var reactor in inner.Reactors)

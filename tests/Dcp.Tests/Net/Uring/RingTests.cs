@@ -12,9 +12,9 @@ public sealed class RingTests
     {
         using Ring ring = new(8, 64);
         ring.Enable();
-        Submit(ring, 20);
+        QueueNops(ring, 20);
         ring.Enter(1, 0);
-        Assert.Equal(Enumerable.Range(0, 20), Take(ring));
+        Assert.Equal(Enumerable.Range(0, 20), TakeCompletions(ring));
     }
 
     [UringFact]
@@ -22,12 +22,12 @@ public sealed class RingTests
     {
         using Ring ring = new(8, 16);
         ring.Enable();
-        Submit(ring, 200);
+        QueueNops(ring, 200);
         List<int> taken = [];
         for (var turn = 0; turn < 100 && taken.Count < 200; turn++)
         {
             Assert.InRange(ring.Enter(1, 0), 0, 200);
-            taken.AddRange(Take(ring));
+            taken.AddRange(TakeCompletions(ring));
         }
 
         Assert.Equal(Enumerable.Range(0, 200), taken);
@@ -44,7 +44,7 @@ public sealed class RingTests
         for (var attempt = 0; result == -Errno.Interrupted && attempt < 1000; attempt++)
             result = ring.Enter(1, 1_000_000);
         Assert.Equal(-Errno.TimerExpired, result);
-        Assert.Empty(Take(ring));
+        Assert.Empty(TakeCompletions(ring));
     }
 
     [UringFact]
@@ -58,7 +58,7 @@ public sealed class RingTests
         Assert.InRange(ring.Enter(0, 0), int.MinValue, -1);
     }
 
-    private static void Submit(Ring ring, int count)
+    private static void QueueNops(Ring ring, int count)
     {
         for (var i = 0; i < count; i++)
         {
@@ -68,7 +68,7 @@ public sealed class RingTests
         }
     }
 
-    private static List<int> Take(Ring ring)
+    private static List<int> TakeCompletions(Ring ring)
     {
         List<int> taken = [];
         var (head, tail) = ring.GetCompletionRange();

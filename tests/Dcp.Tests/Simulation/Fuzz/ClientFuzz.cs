@@ -2,7 +2,7 @@ namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
 /// Clients that have logged in, one or two at a time, send corrupted requests over the servers that the well-behaved
-/// one uses too.
+/// client uses too.
 /// </summary>
 internal sealed class ClientFuzz(int seed) : FuzzRun(seed)
 {
@@ -19,15 +19,15 @@ internal sealed class ClientFuzz(int seed) : FuzzRun(seed)
     protected override void RunCase(World world)
     {
         var one = (Peer: world.ConnectRaw(), Token: NextToken());
-        var streams = CreateStream(one.Token);
+        var messages = CreateStream(one.Token);
         if (Random.Next(3) > 0)
         {
-            Send(world, one.Peer, streams);
+            Send(world, one.Peer, messages);
         }
         else
         {
             var two = (Peer: world.ConnectRaw(), Token: NextToken());
-            using var first = Mutator.Split(streams).GetEnumerator();
+            using var first = Mutator.Split(messages).GetEnumerator();
             using var second = Mutator.Split(CreateStream(two.Token)).GetEnumerator();
             for (var hasMore = true; hasMore; )
             {
@@ -44,7 +44,7 @@ internal sealed class ClientFuzz(int seed) : FuzzRun(seed)
     }
 
     private List<byte[]> CreateStream(string token) =>
-        Mutator.Corrupt([MessageBytes.Startup("bob", "app"), .. ClientCorpus.Generate(Random, token)], first: 1);
+        Mutator.Corrupt([MessageBytes.Startup("bob", "app"), .. ClientCorpus.Generate(Random, token)], firstIndex: 1);
 
     private static bool TrySendNext(IEnumerator<byte[]> portions, MemoryPeer peer)
     {

@@ -3,16 +3,16 @@ using System.Globalization;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// Number of cases: DCP_FUZZ_CASES for each hundred of the usual ones (100), from the batch DCP_FUZZ_FIRST on (1). A
-/// batch has its own world with <see cref="BatchSize"/> cases, and its number is its seed. To repeat a failed one, use
-/// <c>DCP_FUZZ_FIRST=N DCP_FUZZ_CASES=0</c>, which runs only that batch.
+/// Selects the cases: DCP_FUZZ_CASES is a percentage of the usual count (default 100), and DCP_FUZZ_FIRST is the first
+/// batch (default 1). A batch has its own world with <see cref="BatchSize"/> cases, and its number is its seed. To
+/// repeat a failed one, use <c>DCP_FUZZ_FIRST=N DCP_FUZZ_CASES=0</c>, which runs only that batch.
 /// </summary>
 internal static class FuzzBudget
 {
     internal const int BatchSize = 250;
 
-    /// <summary>The seeds of a run that tries so many cases when nothing else is said.</summary>
-    internal static IEnumerable<int> Batches(int cases) =>
+    /// <summary>Returns the batch seeds for a run with the given default number of cases.</summary>
+    internal static IEnumerable<int> GetBatchSeeds(int cases) =>
         Enumerable.Range(
             ReadIntVariable("DCP_FUZZ_FIRST", 1),
             Math.Max(1, (int)(cases * (long)ReadIntVariable("DCP_FUZZ_CASES", 100) / 100 / BatchSize))

@@ -10,7 +10,7 @@ namespace Dcp.Tests.Simulation.Fuzz;
 /// </summary>
 internal abstract class FuzzRun(int seed)
 {
-    private readonly Queue<string> _foreignTokens = new();
+    private readonly Queue<string> _recentTokens = new();
 
     protected System.Random Random { get; } = new(seed);
 
@@ -21,14 +21,14 @@ internal abstract class FuzzRun(int seed)
     protected abstract WorldOptions Options { get; }
 
     /// <summary>The database that the well-behaved client uses, and the corrupted streams too.</summary>
-    protected virtual string Database => "app";
+    protected virtual string DatabaseName => "app";
 
     /// <summary>Maximum time that the well-behaved client may have to wait, in seconds.</summary>
-    protected virtual int MaxWait => 0;
+    protected virtual int MaxWaitSeconds => 0;
 
     internal static async Task RunAsync(int cases, Func<int, FuzzRun> create)
     {
-        foreach (var seed in FuzzBudget.Batches(cases))
+        foreach (var seed in FuzzBudget.GetBatchSeeds(cases))
         {
             var run = create(seed);
             var done = 0;
@@ -43,40 +43,40 @@ internal abstract class FuzzRun(int seed)
         }
     }
 
-    /// <summary>One case, to its end: the connections that it has made are closed when it returns.</summary>
+    /// <summary>Runs one case, and closes the case's connections before returning.</summary>
     protected abstract void RunCase(World world);
 
     protected virtual void Prepare(World world) { }
 
-    /// <summary>A unique text. Another connection than its owner's must never receive it.</summary>
+    /// <summary>Creates a unique text that only its owner's connection may receive.</summary>
     protected string NextToken()
     {
         Span<char> token = stackalloc char[10];
         for (var i = 0; i < token.Length; i++)
             token[i] = (char)('A' + Random.Next(26));
-        _foreignTokens.Enqueue(new string(token));
-        if (_foreignTokens.Count > 8)
-            _foreignTokens.Dequeue();
+        _recentTokens.Enqueue(new string(token));
+        if (_recentTokens.Count > 8)
+            _recentTokens.Dequeue();
         return new string(token);
     }
 
-    /// <summary>Checks that the bytes of a connection have no token of another one.</summary>
+    /// <summary>Asserts that a connection received no other connection's token.</summary>
     protected void AssertNoForeignToken(ReadOnlySpan<byte> bytes, string ownToken)
     {
-        Span<byte> searched = stackalloc byte[16];
-        foreach (var token in _foreignTokens)
+        Span<byte> tokenBytes = stackalloc byte[16];
+        foreach (var token in _recentTokens)
         {
             if (token == ownToken)
                 continue;
-            var length = Encoding.ASCII.GetBytes(token, searched);
+            var length = Encoding.ASCII.GetBytes(token, tokenBytes);
             Assert.True(
-                bytes.IndexOf(searched[..length]) < 0,
+                bytes.IndexOf(tokenBytes[..length]) < 0,
                 $"{ownToken} has seen {token} of somebody else: {Encoding.Latin1.GetString(bytes)}"
             );
         }
     }
 
-    /// <summary>Sends a stream in portions, runs the world in between, and closes in one way or another.</summary>
+    /// <summary>Sends a stream in portions, and runs the world after each.</summary>
     protected void Send(World world, MemoryPeer peer, IEnumerable<byte[]> messages)
     {
         foreach (var portion in Mutator.Split(messages))
@@ -119,7 +119,7 @@ internal abstract class FuzzRun(int seed)
         );
         world.Database.ChecksOwners = false;
         Prepare(world);
-        var witness = world.Login("bob", Database);
+        var witness = world.Login("bob", DatabaseName);
         witness.Transcript = [];
         for (var i = 0; i < FuzzBudget.BatchSize; i++)
         {
@@ -129,10 +129,10 @@ internal abstract class FuzzRun(int seed)
             done();
         }
 
-        var failed = world.Log.Lines.LastOrDefault(line =>
+        var internalErrorLine = world.Log.Lines.LastOrDefault(line =>
             line.Contains("an internal error", StringComparison.Ordinal)
         );
-        Assert.True(failed is null, failed);
+        Assert.True(internalErrorLine is null, internalErrorLine);
         witness.Terminate();
         Finish(world);
         world.AssertClean();
@@ -149,7 +149,7 @@ internal abstract class FuzzRun(int seed)
             witness.SendExtended($"echo {token}");
         world.Run();
         if (witness.ResponseCount == 0)
-            world.AdvanceSeconds(MaxWait);
+            world.AdvanceSeconds(MaxWaitSeconds);
         Assert.Equal(token, witness.ReadResponse().Row);
         AssertNoForeignToken(Encoding.Latin1.GetBytes(string.Join('\n', witness.Transcript!)), token);
         witness.Transcript!.Clear();

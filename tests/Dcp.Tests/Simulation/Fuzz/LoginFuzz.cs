@@ -26,7 +26,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
         var isAuthenticated = false;
         List<byte> received = [];
         peer.Activity = _ => Respond(peer, assembler, login, received, ref isAuthenticated);
-        Send(world, peer, Mutator.Corrupt([.. Requests(), Startup()], untyped: 4));
+        Send(world, peer, Mutator.Corrupt([.. CreatePreStartupRequests(), CreateStartup()], untypedCount: 4));
         if (isAuthenticated && knowsPassword && peer.Connection.IsAlive)
             Send(world, peer, [MessageBytes.From(output => FrontendMessages.WriteQuery(output, $"echo {token}"))]);
         Disconnect(world, peer);
@@ -41,7 +41,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
         );
     }
 
-    private IEnumerable<byte[]> Requests()
+    private IEnumerable<byte[]> CreatePreStartupRequests()
     {
         if (Random.Next(4) == 0)
             yield return MessageBytes.From(FrontendMessages.WriteSslRequest);
@@ -53,7 +53,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
             );
     }
 
-    private byte[] Startup()
+    private byte[] CreateStartup()
     {
         KeyValuePair<string, string>[] parameters = Random.Next(3) switch
         {

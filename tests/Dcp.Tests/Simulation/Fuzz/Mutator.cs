@@ -3,12 +3,12 @@ using System.Buffers.Binary;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// Corrupts a stream of messages by its structure: lengths, types, order, ends and bytes. Sometimes it leaves it as it
-/// is. The same random numbers give the same stream.
+/// Corrupts a stream of messages by its structure: lengths, types, order, ends and bytes. Some streams stay intact. The
+/// same random numbers give the same stream.
 /// </summary>
 internal sealed class Mutator(System.Random random)
 {
-    private static readonly int[] s_lengths =
+    private static readonly int[] s_edgeCaseLengths =
     [
         -1,
         0,
@@ -27,9 +27,9 @@ internal sealed class Mutator(System.Random random)
         int.MinValue,
     ];
 
-    /// <param name="first">The first message that may be corrupted.</param>
-    /// <param name="untyped">Number of messages at the beginning that have no type byte.</param>
-    internal List<byte[]> Corrupt(IReadOnlyList<byte[]> messages, int first = 0, int untyped = 0)
+    /// <param name="firstIndex">The first message that may be corrupted.</param>
+    /// <param name="untypedCount">Number of messages at the beginning that have no type byte.</param>
+    internal List<byte[]> Corrupt(IReadOnlyList<byte[]> messages, int firstIndex = 0, int untypedCount = 0)
     {
         List<byte[]> corrupted = [.. messages];
         for (
@@ -40,14 +40,14 @@ internal sealed class Mutator(System.Random random)
                 < 7 => 2,
                 _ => 5,
             };
-            left > 0 && corrupted.Count > first;
+            left > 0 && corrupted.Count > firstIndex;
             left--
         )
-            CorruptOne(corrupted, random.Next(first, corrupted.Count), first, untyped);
+            CorruptOne(corrupted, random.Next(firstIndex, corrupted.Count), firstIndex, untypedCount);
         return corrupted;
     }
 
-    /// <summary>Cuts a stream into portions that are sent apart.</summary>
+    /// <summary>Cuts a stream into portions that are sent separately.</summary>
     internal IEnumerable<byte[]> Split(IEnumerable<byte[]> messages)
     {
         var bytes = messages.SelectMany(message => message).ToArray();
@@ -72,10 +72,10 @@ internal sealed class Mutator(System.Random random)
         yield return bytes[position..];
     }
 
-    private void CorruptOne(List<byte[]> messages, int position, int first, int untyped)
+    private void CorruptOne(List<byte[]> messages, int position, int firstIndex, int untypedCount)
     {
         var message = messages[position];
-        var lengthAt = position < untyped ? 0 : 1;
+        var lengthOffset = position < untypedCount ? 0 : 1;
         switch (random.Next(12))
         {
             case 0:
@@ -85,23 +85,27 @@ internal sealed class Mutator(System.Random random)
                 messages.Insert(position, message);
                 break;
             case 2:
-                var other = random.Next(first, messages.Count);
+                var other = random.Next(firstIndex, messages.Count);
                 (messages[position], messages[other]) = (messages[other], message);
                 break;
             case 3:
                 messages[position] = message[..random.Next(message.Length)];
                 break;
             case 4:
-                messages[position] = WithLength(message, lengthAt, s_lengths[random.Next(s_lengths.Length)]);
-                break;
-            case 5 when message.Length >= lengthAt + 4:
                 messages[position] = WithLength(
                     message,
-                    lengthAt,
-                    BinaryPrimitives.ReadInt32BigEndian(message.AsSpan(lengthAt)) + random.Next(-3, 4)
+                    lengthOffset,
+                    s_edgeCaseLengths[random.Next(s_edgeCaseLengths.Length)]
                 );
                 break;
-            case 6 when lengthAt == 1 && message.Length > 0:
+            case 5 when message.Length >= lengthOffset + 4:
+                messages[position] = WithLength(
+                    message,
+                    lengthOffset,
+                    BinaryPrimitives.ReadInt32BigEndian(message.AsSpan(lengthOffset)) + random.Next(-3, 4)
+                );
+                break;
+            case 6 when lengthOffset == 1 && message.Length > 0:
                 messages[position] =
                 [
                     (byte)(random.Next(2) == 0 ? "BCdcfDEHFpPQSX"[random.Next(14)] : random.Next(256)),
@@ -119,12 +123,12 @@ internal sealed class Mutator(System.Random random)
                 messages[position] = [.. message[..offset], .. Garbage(random.Next(1, 8)), .. message[offset..]];
                 break;
             default:
-                messages[position] = Flip(message);
+                messages[position] = ReplaceRandomBytes(message);
                 break;
         }
     }
 
-    private byte[] Flip(byte[] message)
+    private byte[] ReplaceRandomBytes(byte[] message)
     {
         var copy = (byte[])message.Clone();
         for (var left = random.Next(1, 4); left > 0 && copy.Length > 0; left--)

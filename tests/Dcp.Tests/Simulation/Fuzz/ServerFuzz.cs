@@ -10,7 +10,7 @@ namespace Dcp.Tests.Simulation.Fuzz;
 /// </summary>
 internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
 {
-    private static readonly IPEndPoint s_back = new(IPAddress.Parse("10.0.0.2"), 5432);
+    private static readonly IPEndPoint s_databaseEndPoint = new(IPAddress.Parse("10.0.0.2"), 5432);
 
     private readonly List<MemoryPeer> _servers = [];
     private bool _corruptsLogins;
@@ -23,15 +23,15 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
             Reactors = Seed % 3 == 0 ? 2 : 1,
         };
 
-    protected override string Database => "evil";
+    protected override string DatabaseName => "evil";
 
     /// <summary>
-    /// A server that has said half of something may be waiting for the rest when the pooler asks it something:
-    /// server_connect_timeout. If its client has disconnected meanwhile: abandoned_timeout.
+    /// Covers the timeouts that free a server after a truncated response: server_connect_timeout for an internal query,
+    /// or abandoned_timeout if the client has disconnected.
     /// </summary>
-    protected override int MaxWait => 20;
+    protected override int MaxWaitSeconds => 20;
 
-    protected override void Prepare(World world) => MemoryPeer.Listen(world.Network, s_back, Serve);
+    protected override void Prepare(World world) => MemoryPeer.Listen(world.Network, s_databaseEndPoint, Serve);
 
     protected override void RunCase(World world)
     {
@@ -45,7 +45,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
 
         var token = NextToken();
         var peer = world.ConnectRaw();
-        peer.Write([.. MessageBytes.Startup("bob", "evil"), .. Request(token)]);
+        peer.Write([.. MessageBytes.Startup("bob", "evil"), .. CreateRequest(token)]);
         world.Run();
         if (_corruptsLogins)
             world.AdvanceSeconds(1);
@@ -67,7 +67,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         world.Run();
     }
 
-    private byte[] Request(string token) =>
+    private byte[] CreateRequest(string token) =>
         Random.Next(3) switch
         {
             0 => MessageBytes.From(output => FrontendMessages.WriteQuery(output, $"spoil {token}")),
@@ -93,7 +93,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     {
         _servers.Add(peer);
         MessageAssembler assembler = new(1024 * 1024);
-        var started = false;
+        var isLoggedIn = false;
         var sql = "";
         List<byte[]> pending = [];
         peer.Activity = _ =>
@@ -104,7 +104,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
                 byte type = 0;
                 ReadOnlySpan<byte> body;
                 int consumed;
-                var result = started
+                var result = isLoggedIn
                     ? assembler.Next(bytes, out consumed, out type, out body)
                     : assembler.NextStartup(bytes, out consumed, out body);
                 bytes = bytes[consumed..];
@@ -112,22 +112,22 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
                     break;
                 if (type is (byte)'Q' or (byte)'P')
                     sql = Encoding.UTF8.GetString(body).Replace("\0", " ", StringComparison.Ordinal).Trim();
-                pending.AddRange(started ? Reply((FrontendCode)type, sql) : CreateLoginResponse());
-                var isDue = !started || type is (byte)'Q' or (byte)'S';
-                if (isDue)
+                pending.AddRange(isLoggedIn ? Reply((FrontendCode)type, sql) : CreateLoginResponse());
+                var shouldFlush = !isLoggedIn || type is (byte)'Q' or (byte)'S';
+                if (shouldFlush)
                     SendMessages(
                         peer,
                         pending,
-                        started ? sql.Contains("spoil", StringComparison.Ordinal) : _corruptsLogins
+                        isLoggedIn ? sql.Contains("spoil", StringComparison.Ordinal) : _corruptsLogins
                     );
-                if (isDue)
+                if (shouldFlush)
                 {
                     pending.Clear();
                     // The invalid bytes replace the response to that request, not to a Sync before the next one.
                     sql = "";
                 }
 
-                started = true;
+                isLoggedIn = true;
             }
 
             if (!peer.Connection.IsAlive)
@@ -170,18 +170,18 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
             [
                 [(byte)'3', 0, 0, 0, 4],
             ],
-            FrontendCode.Describe => [Columns],
+            FrontendCode.Describe => [RowDescription],
             FrontendCode.Execute => Rows(sql, value),
-            FrontendCode.Sync => [Ready],
-            FrontendCode.Query => [Columns, .. Rows(sql, value), Ready],
+            FrontendCode.Sync => [ReadyForQuery],
+            FrontendCode.Query => [RowDescription, .. Rows(sql, value), ReadyForQuery],
             _ => [],
         };
     }
 
-    private static byte[] Columns =>
+    private static byte[] RowDescription =>
         MessageBytes.From(output => BackendMessages.WriteRowDescription(output, [FieldDescription.Text("value")]));
 
-    private static byte[] Ready =>
+    private static byte[] ReadyForQuery =>
         MessageBytes.From(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle));
 
     private List<byte[]> Rows(string sql, string value)

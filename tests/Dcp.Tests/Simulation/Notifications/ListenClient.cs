@@ -4,15 +4,15 @@ using Dcp.Tests.Simulation.Scripted;
 namespace Dcp.Tests.Simulation.Notifications;
 
 /// <summary>
-/// A client that listens by chance and knows from where to where it did, by the number of notifications so far. On the
-/// reactor outside.
+/// A client that listens at random, and records when it did as ranges of notification numbers. Runs on the test
+/// reactor.
 /// </summary>
-internal sealed class ListenClient(World world, int number, int seed, bool mayBegin)
+internal sealed class ListenClient(World world, int number, int seed, bool mayUseTransactions)
 {
     private static readonly string[] s_channels = ["a", "b", "c"];
 
     private readonly System.Random _random = new(seed);
-    private readonly Dictionary<string, List<(int From, int To)>> _listened = s_channels.ToDictionary(
+    private readonly Dictionary<string, List<(int From, int To)>> _listenRanges = s_channels.ToDictionary(
         name => name,
         _ => new List<(int, int)>()
     );
@@ -45,7 +45,7 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
     /// </summary>
     internal void AssertNotified(List<ScriptedNotification> committed)
     {
-        Assert.Null(_client.Fatal?.ToString());
+        Assert.Null(_client.FatalError?.ToString());
         List<int> received =
         [
             .. _client.Notifications.Select(notification =>
@@ -66,12 +66,12 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
             );
         foreach (var sequence in received)
             Assert.True(
-                _listened[committed[sequence].Channel].Exists(time => sequence >= time.From && sequence < time.To),
+                _listenRanges[committed[sequence].Channel].Exists(time => sequence >= time.From && sequence < time.To),
                 $"c{number} did not listen to {sequence} {committed[sequence]}"
             );
-        foreach (var (channel, times) in _listened)
+        foreach (var (channel, ranges) in _listenRanges)
         {
-            foreach (var (from, to) in times)
+            foreach (var (from, to) in ranges)
                 AssertNotified(committed, received, channel, from, to);
         }
     }
@@ -109,18 +109,21 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
         switch (_random.Next(12))
         {
             case 0 or 1 or 2:
-                Begin(channel, await QueryAsync(MaybeInTransaction($"listen {channel}")));
+                RecordListen(channel, await QueryAsync(MaybeInTransaction($"listen {channel}")));
                 break;
             case 3:
-                End([channel], await QueryAsync(MaybeInTransaction($"unlisten {channel}")));
+                RecordUnlisten([channel], await QueryAsync(MaybeInTransaction($"unlisten {channel}")));
                 break;
             case 4 when _random.Next(2) == 0:
-                End(s_channels, await QueryAsync(_random.Next(2) == 0 ? "unlisten *;notes" : "discard all;notes"));
+                RecordUnlisten(
+                    s_channels,
+                    await QueryAsync(_random.Next(2) == 0 ? "unlisten *;notes" : "discard all;notes")
+                );
                 break;
-            case 5 when mayBegin:
+            case 5 when mayUseTransactions:
                 await QueryAsync($"begin;{(_random.Next(2) == 0 ? "unlisten *" : $"listen {channel}")};rollback;notes");
                 break;
-            case 6 when mayBegin:
+            case 6 when mayUseTransactions:
                 await TransactionAsync(channel);
                 break;
             case 7:
@@ -136,7 +139,7 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
     }
 
     private string MaybeInTransaction(string sql) =>
-        mayBegin && _random.Next(2) == 0 ? $"begin;{sql};commit;notes" : $"{sql};notes";
+        mayUseTransactions && _random.Next(2) == 0 ? $"begin;{sql};commit;notes" : $"{sql};notes";
 
     private string NextToken() =>
         string.Create(
@@ -144,22 +147,22 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
             $"c{number}x{++_tokenCount}{new string('y', _random.Next(2) * _random.Next(400))}"
         );
 
-    private void Begin(string channel, int sequence)
+    private void RecordListen(string channel, int sequence)
     {
-        if (_listened[channel] is not [.., (_, int.MaxValue)])
-            _listened[channel].Add((sequence, int.MaxValue));
+        if (_listenRanges[channel] is not [.., (_, int.MaxValue)])
+            _listenRanges[channel].Add((sequence, int.MaxValue));
     }
 
-    private void End(IEnumerable<string> channels, int sequence)
+    private void RecordUnlisten(IEnumerable<string> channels, int sequence)
     {
         foreach (var channel in channels)
         {
-            if (_listened[channel] is [.., (var from, int.MaxValue)] times)
-                times[^1] = (from, sequence);
+            if (_listenRanges[channel] is [.., (var from, int.MaxValue)] ranges)
+                ranges[^1] = (from, sequence);
         }
     }
 
-    /// <summary>A longer transaction, in which others announce something.</summary>
+    /// <summary>Runs a longer transaction, during which other clients may notify.</summary>
     private async Task TransactionAsync(string channel)
     {
         await QueryAsync("begin;notes");
@@ -170,16 +173,16 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
         var sequence = await QueryAsync(commits ? "notes;commit;notes" : "rollback;notes");
         // The client's own notification is delivered at the commit.
         if (commits)
-            Begin(channel, sequence - 1);
+            RecordListen(channel, sequence - 1);
     }
 
-    /// <summary>Several at once, without waiting for a response.</summary>
+    /// <summary>Sends several queries without waiting for a response.</summary>
     private async Task PipelineAsync(string channel)
     {
         _client.SendQuery($"listen {channel};notes");
         _client.SendQuery($"notify {channel}, '{NextToken()}';notes");
         _client.SendQuery("echo x;notes");
-        Begin(channel, await ReadSequenceAsync());
+        RecordListen(channel, await ReadSequenceAsync());
         await ReadSequenceAsync();
         await ReadSequenceAsync();
     }
@@ -195,7 +198,7 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayBe
     private async Task<int> ReadSequenceAsync()
     {
         var response = await _client.ReadResponseAsync();
-        Assert.True(response is { Error: null }, $"c{number}: {response?.Error} {_client.Fatal}");
+        Assert.True(response is { Error: null }, $"c{number}: {response?.Error} {_client.FatalError}");
         return int.Parse(response!.Rows[^1], CultureInfo.InvariantCulture);
     }
 

@@ -16,7 +16,7 @@ internal sealed class ListenRun(int seed)
 
     internal async Task RunAsync()
     {
-        var mayBegin = _random.Next(4) > 0;
+        var mayUseTransactions = _random.Next(4) > 0;
         await using var world = World.Start(
             new WorldOptions
             {
@@ -24,21 +24,21 @@ internal sealed class ListenRun(int seed)
                 Seed = seed,
                 PipeCapacity = _random.Next(3) == 0 ? 200 : 16 * 1024,
                 Settings =
-                    $"default_pool_size = {_random.Next(1, 4)}\npool_mode = {(mayBegin ? "transaction" : "statement")}",
+                    $"default_pool_size = {_random.Next(1, 4)}\npool_mode = {(mayUseTransactions ? "transaction" : "statement")}",
             }
         );
         if (_random.Next(2) == 0)
             world.Database.NotificationDelay = () => TimeSpan.FromMilliseconds(_random.Next(30));
         var reconnects = _random.Next(2) == 0;
-        List<Task> running = [];
+        List<Task> clientTasks = [];
         for (var i = _random.Next(2, 9); i > 0; i--)
         {
-            ListenClient client = new(world, i, _random.Next(), mayBegin);
+            ListenClient client = new(world, i, _random.Next(), mayUseTransactions);
             _clients.Add(client);
-            MemoryTransport.RunInContext(world.Network.TestReactor, () => running.Add(client.RunAsync()));
+            MemoryTransport.RunInContext(world.Network.TestReactor, () => clientTasks.Add(client.RunAsync()));
         }
 
-        for (var step = 0; step < 400 && running.Exists(client => !client.IsCompleted); step++)
+        for (var step = 0; step < 400 && clientTasks.Exists(client => !client.IsCompleted); step++)
         {
             world.Advance(TimeSpan.FromMilliseconds(_random.Next(1, 200)));
             if (!reconnects || _random.Next(20) > 0)
@@ -48,8 +48,8 @@ internal sealed class ListenRun(int seed)
         }
 
         world.AdvanceSeconds(5);
-        Assert.All(running, client => Assert.True(client.IsCompleted, "a client is stuck"));
-        Assert.All(running, client => Assert.Null(client.Exception));
+        Assert.All(clientTasks, client => Assert.True(client.IsCompleted, "a client is stuck"));
+        Assert.All(clientTasks, client => Assert.Null(client.Exception));
         foreach (var client in _clients)
             client.AssertNotified(world.Database.Notifications);
         world.AssertClean();

@@ -16,7 +16,7 @@ public sealed class ListenTests
 
         Assert.Equal(("a", "hello"), GetChannelAndPayload(Assert.Single(one.Notifications)));
         Assert.Empty(two.Notifications);
-        Assert.Single(world.Pool().Listening);
+        Assert.Single(world.PoolStats().Listening);
         world.AssertClean();
     }
 
@@ -104,7 +104,7 @@ public sealed class ListenTests
         world.Run();
 
         Assert.True(one.IsClosed);
-        Assert.Equal("57P01", one.Fatal!.SqlState);
+        Assert.Equal("57P01", one.FatalError!.SqlState);
         Assert.Equal("fine", two.Execute("echo fine").Row);
         world.AssertClean();
     }
@@ -139,7 +139,7 @@ public sealed class ListenTests
         for (var i = 0; i < 200; i++)
             two.Execute($"notify a, '{new string('x', 7000)}'");
 
-        Assert.Equal("54000", one.Fatal!.SqlState);
+        Assert.Equal("54000", one.FatalError!.SqlState);
         world.AssertClean();
     }
 
@@ -149,14 +149,14 @@ public sealed class ListenTests
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
         one.Execute("listen a");
-        var before = Assert.Single(world.Pool().Listening);
+        var before = Assert.Single(world.PoolStats().Listening);
         two.Execute("notify a, 'x'");
         foreach (var pool in world.Pools.All)
             pool.CloseAll("database configuration changed");
         two.Execute("notify a, 'y'");
         world.Run();
 
-        Assert.NotSame(before, Assert.Single(world.Pool().Listening));
+        Assert.NotSame(before, Assert.Single(world.PoolStats().Listening));
         two.Execute("notify a, 'z'");
         Assert.Equal([("a", "x"), ("a", "y"), ("a", "z")], one.Notifications.Select(GetChannelAndPayload));
         world.AssertClean();
@@ -178,7 +178,7 @@ public sealed class ListenTests
         two.Execute("notify a, 'y'");
 
         Assert.Equal([("a", "x"), ("a", "y")], one.Notifications.Select(GetChannelAndPayload));
-        Assert.Null(Assert.Single(world.Pool().Listening).CloseReason);
+        Assert.Null(Assert.Single(world.PoolStats().Listening).CloseReason);
         world.AssertClean();
     }
 
@@ -192,11 +192,13 @@ public sealed class ListenTests
         one.Execute("notify a, 'x'");
         Assert.Equal(("a", "x"), GetChannelAndPayload(Assert.Single(one.Notifications)));
         Assert.Equal(("a", "x"), GetChannelAndPayload(Assert.Single(two.Notifications)));
-        Assert.Equal(2, world.Pool().Listening.Count);
+        Assert.Equal(2, world.PoolStats().Listening.Count);
         world.AssertClean();
     }
 
-    /// <summary>Seeds: DCP_SIM_SEEDS says how many (50), DCP_SIM_FIRST with which to begin (1).</summary>
+    /// <summary>
+    /// DCP_SIM_SEEDS sets the number of seeds (default 50), and DCP_SIM_FIRST the first seed (default 1).
+    /// </summary>
     [Fact]
     public async Task Each_notification_reaches_its_listeners_once_and_in_order()
     {

@@ -8,8 +8,8 @@ namespace Dcp.Tests.Simulation.Overload;
 /// <summary>Servers whose client disconnects while they work for it.</summary>
 public sealed class AbandonedTests
 {
-    private const string One = "default_pool_size = 1";
-    private const string UsualPath = "\"$user\", public";
+    private const string OneServerSetting = "default_pool_size = 1";
+    private const string DefaultSearchPath = "\"$user\", public";
 
     private static readonly string[] s_cancelSettings = ["", "cancel_abandoned=0", "cancel_abandoned=1"];
 
@@ -25,9 +25,9 @@ public sealed class AbandonedTests
         Query("deallocate all"),
         Query("copy in"),
         Query("copy out 3 100"),
-        output => Execute(output, "echo shared", name: "mine"),
-        output => Execute(output, "sleep 30"),
-        output => Execute(output, "bad"),
+        output => WriteExtendedQuery(output, "echo shared", name: "mine"),
+        output => WriteExtendedQuery(output, "sleep 30"),
+        output => WriteExtendedQuery(output, "bad"),
         FrontendMessages.WriteSync,
         FrontendMessages.WriteSync,
     ];
@@ -37,13 +37,13 @@ public sealed class AbandonedTests
         Gen.Select(Gen.Int[0, s_requests.Length - 1].Array[1, 8], Gen.Int[0, 3], Gen.Int[0, 70], Gen.Int[0, 9999])
             .Seeded()
             .SampleAsync(
-                async (requests, missing, stay, seed) =>
+                async (requests, truncationCase, stayMs, seed) =>
                 {
                     await using var world = World.Start(
                         new WorldOptions
                         {
                             Databases = $"app = host=10.0.0.1 {s_cancelSettings[seed / 3 % 3]}",
-                            Settings = $"{One}\npool_mode = {(seed % 5 == 0 ? "session" : "transaction")}",
+                            Settings = $"{OneServerSetting}\npool_mode = {(seed % 5 == 0 ? "session" : "transaction")}",
                             Reactors = 1 + (seed % 3),
                             Seed = seed,
                         }
@@ -52,19 +52,19 @@ public sealed class AbandonedTests
                     var zone = next.Parameters["TimeZone"];
                     world.AdvanceSeconds(seed % 7 == 0 ? 1 : 0);
                     var bytes = MessageBytes.From(output => Array.ForEach(requests, one => s_requests[one](output)));
-                    departing.SendBytes(bytes.AsSpan(..^(missing == 3 ? 2 : 0)));
-                    if (stay >= 10)
-                        world.Advance(TimeSpan.FromMilliseconds(stay - 10));
+                    departing.SendBytes(bytes.AsSpan(..^(truncationCase == 3 ? 2 : 0)));
+                    if (stayMs >= 10)
+                        world.Advance(TimeSpan.FromMilliseconds(stayMs - 10));
                     departing.Close();
                     world.AdvanceSeconds(1);
 
-                    next.Send(output => Execute(output, "echo shared", name: "mine"));
+                    next.Send(output => WriteExtendedQuery(output, "echo shared", name: "mine"));
                     next.Send(FrontendMessages.WriteSync);
                     world.Run();
                     var response = next.ReadResponse();
                     Assert.Equal(("shared", TransactionStatus.Idle), (response.Row, response.Status));
                     Assert.Equal(
-                        (UsualPath, zone),
+                        (DefaultSearchPath, zone),
                         (next.Execute("show search_path").Row, next.Execute("show TimeZone").Row)
                     );
                     Assert.Equal(1, world.Database.PeakSessions);
@@ -79,11 +79,11 @@ public sealed class AbandonedTests
     [InlineData("session")]
     public async Task The_state_of_an_abandoned_request_is_removed_from_its_server(string mode)
     {
-        await using var world = World.Start($"{One}\npool_mode = {mode}");
+        await using var world = World.Start($"{OneServerSetting}\npool_mode = {mode}");
         Abandon(world, Query("set search_path to mine; sleep 100"));
         world.AdvanceSeconds(1);
 
-        Assert.Equal(UsualPath, world.Login().Execute("show search_path").Row);
+        Assert.Equal(DefaultSearchPath, world.Login().Execute("show search_path").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -91,8 +91,8 @@ public sealed class AbandonedTests
     [Fact]
     public async Task A_batch_without_its_Sync_is_not_completed_for_the_client()
     {
-        await using var world = World.Start(One);
-        Abandon(world, output => Execute(output, "sleep 100"));
+        await using var world = World.Start(OneServerSetting);
+        Abandon(world, output => WriteExtendedQuery(output, "sleep 100"));
         world.AdvanceSeconds(1);
 
         Assert.Empty(world.Database.Backends);
@@ -105,7 +105,7 @@ public sealed class AbandonedTests
     [InlineData("begin; create table t; sleep 10")]
     public async Task A_server_is_closed_after_a_long_response_or_a_change_of_the_schema(string sql)
     {
-        await using var world = World.Start(One);
+        await using var world = World.Start(OneServerSetting);
         Abandon(world, Query(sql));
         world.AdvanceSeconds(1);
 
@@ -116,10 +116,10 @@ public sealed class AbandonedTests
     [Fact]
     public async Task A_server_is_closed_if_it_may_have_statements_under_the_names_of_its_client()
     {
-        await using var world = World.Start($"{One}\nmax_prepared_statements = 0");
+        await using var world = World.Start($"{OneServerSetting}\nmax_prepared_statements = 0");
         Abandon(world, output =>
         {
-            Execute(output, "begin", name: "mine");
+            WriteExtendedQuery(output, "begin", name: "mine");
             FrontendMessages.WriteSync(output);
         });
 
@@ -131,19 +131,19 @@ public sealed class AbandonedTests
     public async Task Every_request_of_an_abandoned_pipeline_is_canceled()
     {
         await using var world = World.Start(
-            new WorldOptions { Databases = "app = host=10.0.0.1 cancel_abandoned=1", Settings = One }
+            new WorldOptions { Databases = "app = host=10.0.0.1 cancel_abandoned=1", Settings = OneServerSetting }
         );
         Abandon(world, output =>
         {
             for (var i = 0; i < 3; i++)
             {
-                Execute(output, "sleep 60000");
+                WriteExtendedQuery(output, "sleep 60000");
                 FrontendMessages.WriteSync(output);
             }
         });
 
         Assert.Equal("next", world.Login().Execute("echo next").Row);
-        Assert.Equal((3, 1), (world.Database.Cancels, world.Database.LoginCount));
+        Assert.Equal((3, 1), (world.Database.CancelCount, world.Database.LoginCount));
         world.AssertClean();
     }
 
@@ -158,64 +158,64 @@ public sealed class AbandonedTests
     [WholeMessages("A response that arrives in pieces may cause a second cancel request.")]
     public async Task A_waiting_client_gets_the_slot_of_an_abandoned_statement(string entry, string sql, int cancels)
     {
-        await using var world = StartWithLastingStatements(entry);
+        await using var world = StartIgnoringDisconnects(entry);
         Abandon(world, Query(sql));
         var next = world.Login();
         next.SendQuery("echo next");
         world.AdvanceSeconds(0.15);
 
         Assert.Equal("next", next.ReadResponse().Row);
-        Assert.Equal((cancels, 2 - cancels), (world.Database.Cancels, world.Database.Backends.Count));
+        Assert.Equal((cancels, 2 - cancels), (world.Database.CancelCount, world.Database.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_client_of_another_pool_gets_the_slot_at_a_shared_limit()
     {
-        await using var world = StartWithLastingStatements("max_db_connections=1");
+        await using var world = StartIgnoringDisconnects("max_db_connections=1");
         var other = world.Login("bob");
         Abandon(world, Query("begin; sleep 20000"));
         other.SendQuery("echo other");
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal(("other", 1), (other.ReadResponse().Row, world.Database.Cancels));
+        Assert.Equal(("other", 1), (other.ReadResponse().Row, world.Database.CancelCount));
         world.AssertClean();
     }
 
     [Fact]
     public async Task An_abandoned_statement_is_canceled_only_when_a_client_waits()
     {
-        await using var world = StartWithLastingStatements();
+        await using var world = StartIgnoringDisconnects();
         var next = world.Login();
         Abandon(world, Query("begin; sleep 20000"));
         world.AdvanceSeconds(5);
-        Assert.Equal(0, world.Database.Cancels);
+        Assert.Equal(0, world.Database.CancelCount);
 
         next.SendQuery("echo next");
         world.AdvanceSeconds(0.05);
-        Assert.Equal(("next", 1), (next.ReadResponse().Row, world.Database.Cancels));
+        Assert.Equal(("next", 1), (next.ReadResponse().Row, world.Database.CancelCount));
         world.AssertClean();
     }
 
     [Fact]
     public async Task Abandoned_writes_use_at_most_max_abandoned_connections_beyond_the_pool()
     {
-        await using var world = StartWithLastingStatements("max_abandoned_connections=3");
+        await using var world = StartIgnoringDisconnects("max_abandoned_connections=3");
         var jobs = new Jobs(world, 1) { Statements = ["sleep 8000"], CancelShare = 0 }.StartWorkers(
             workers: 2,
             seconds: 20
         );
         world.AdvanceSeconds(22);
 
-        Assert.Equal((1 + 3, 0), (world.Database.PeakSessions, world.Database.Cancels));
+        Assert.Equal((1 + 3, 0), (world.Database.PeakSessions, world.Database.CancelCount));
         Assert.InRange(world.Database.GetExecuted("sleep").Count(), 2 * 4, 3 * 4);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
     public async Task The_database_sees_the_disconnect_after_a_second()
     {
-        await using var world = World.Start(One);
+        await using var world = World.Start(OneServerSetting);
         Abandon(world, Query("sleep 20000"));
         world.AdvanceSeconds(0.9);
         Assert.Single(world.Database.Backends);
@@ -228,7 +228,9 @@ public sealed class AbandonedTests
     [Fact]
     public async Task A_server_that_hangs_is_closed_after_abandoned_timeout()
     {
-        await using var world = World.Start($"{One}\nabandoned_timeout = 3\nmax_abandoned_connections = 0");
+        await using var world = World.Start(
+            $"{OneServerSetting}\nabandoned_timeout = 3\nmax_abandoned_connections = 0"
+        );
         world.Database.IgnoresDisconnects = true;
         Abandon(world, Query("sleep 20000"));
         var next = world.Login();
@@ -244,12 +246,12 @@ public sealed class AbandonedTests
     [Fact]
     public async Task A_pause_does_not_wait_for_an_abandoned_statement()
     {
-        await using var world = World.Start(One);
+        await using var world = World.Start(OneServerSetting);
         Abandon(world, Query("sleep 60000"));
         world.Pools.PauseAll();
         world.AdvanceSeconds(0.3);
 
-        Assert.Empty(world.Pool().Servers);
+        Assert.Empty(world.PoolStats().Servers);
         world.AssertClean();
     }
 
@@ -267,12 +269,14 @@ public sealed class AbandonedTests
         client.SendQuery("update after 1");
         world.AdvanceSeconds(1);
         Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
-    private static World StartWithLastingStatements(string entry = "")
+    private static World StartIgnoringDisconnects(string entry = "")
     {
-        var world = World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}", Settings = One });
+        var world = World.Start(
+            new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}", Settings = OneServerSetting }
+        );
         world.Database.IgnoresDisconnects = true;
         return world;
     }
@@ -288,7 +292,7 @@ public sealed class AbandonedTests
 
     private static Action<IBufferWriter<byte>> Query(string sql) => output => FrontendMessages.WriteQuery(output, sql);
 
-    private static void Execute(IBufferWriter<byte> output, string sql, string name = "")
+    private static void WriteExtendedQuery(IBufferWriter<byte> output, string sql, string name = "")
     {
         FrontendMessages.WriteParse(output, name, sql);
         FrontendMessages.WriteBind(output, "", name, [], [], []);

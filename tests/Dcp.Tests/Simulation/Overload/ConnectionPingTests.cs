@@ -11,11 +11,11 @@ public sealed class ConnectionPingTests
     [InlineData(";")]
     [InlineData("-- ping")]
     [InlineData(" /* ping */ ;")]
-    public async Task A_test_is_answered_in_a_full_pool_as_the_database_answers_it(string sql)
+    public async Task In_a_full_pool_a_ping_gets_the_same_response_as_from_the_database(string sql)
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (direct, tester) = (world.LoginDirectly(), world.Login());
-        foreach (var (client, text) in new[] { (direct, ""), (tester, sql) })
+        var (direct, pinger) = (world.LoginDirectly(), world.Login());
+        foreach (var (client, text) in new[] { (direct, ""), (pinger, sql) })
         {
             client.Send(output =>
             {
@@ -24,7 +24,7 @@ public sealed class ConnectionPingTests
             });
             world.Run();
             client.ReadResponse();
-            if (client == tester)
+            if (client == pinger)
                 world.Login().Execute("begin");
             client.Transcript = [];
             client.Execute(text);
@@ -33,7 +33,7 @@ public sealed class ConnectionPingTests
             world.Run();
         }
 
-        Assert.Equal(direct.Transcript, tester.Transcript);
+        Assert.Equal(direct.Transcript, pinger.Transcript);
         direct.Close();
         world.AssertClean();
     }
@@ -41,16 +41,19 @@ public sealed class ConnectionPingTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task Jobs_that_test_their_connection_first_stay_useful_at_twice_the_capacity(double cancelling)
+    public async Task Jobs_that_test_their_connection_first_stay_useful_at_twice_the_capacity(double cancelShare)
     {
         await using var world = OrderTests.Start();
-        var jobs = new Jobs(world, 1) { Statements = ["", "sleep 50"], CancelShare = cancelling }.StartArrivals(160, 8);
+        var jobs = new Jobs(world, 1) { Statements = ["", "sleep 50"], CancelShare = cancelShare }.StartArrivals(
+            160,
+            8
+        );
         var startedAt = jobs.Now;
         world.AdvanceSeconds(8);
 
         Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.95 * 6 * 80, (6 * 80) + 4);
         world.AdvanceSeconds(4);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Theory]
@@ -61,32 +64,32 @@ public sealed class ConnectionPingTests
     [InlineData("-- ä")]
     public async Task A_text_that_the_database_must_parse_waits_for_a_server(string sql)
     {
-        await using var world = Start(out var tester);
-        tester.SendQuery(sql);
+        await using var world = StartWithFullPool(out var pinger);
+        pinger.SendQuery(sql);
         world.Run();
 
-        Assert.Equal((0, 1), (tester.ResponseCount, world.Pool().Waiting));
+        Assert.Equal((0, 1), (pinger.ResponseCount, world.PoolStats().Waiting));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_test_with_a_parameter_waits_for_a_server()
+    public async Task A_ping_with_a_parameter_waits_for_a_server()
     {
-        await using var world = Start(out var tester);
-        tester.SendExtended("", "surplus");
+        await using var world = StartWithFullPool(out var pinger);
+        pinger.SendExtended("", "surplus");
         world.Run();
 
-        Assert.Equal((0, 1), (tester.ResponseCount, world.Pool().Waiting));
+        Assert.Equal((0, 1), (pinger.ResponseCount, world.PoolStats().Waiting));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_test_goes_to_the_database_if_a_server_is_free()
+    public async Task A_ping_goes_to_the_database_if_a_server_is_free()
     {
         await using var world = World.Start();
-        var tester = world.Login();
-        tester.Execute("echo first");
-        tester.Execute("-- ping");
+        var pinger = world.Login();
+        pinger.Execute("echo first");
+        pinger.Execute("-- ping");
 
         Assert.Contains("-- ping", world.Database.Queries);
         world.AssertClean();
@@ -96,10 +99,10 @@ public sealed class ConnectionPingTests
     [InlineData("frozen")]
     [InlineData("stopped")]
     [InlineData("paused")]
-    public async Task A_test_is_not_answered_locally_for_an_unavailable_database(string state)
+    public async Task A_ping_is_not_answered_locally_for_an_unavailable_database(string state)
     {
-        await using var world = Start(out var tester);
-        Assert.Null(tester.Execute("").Error);
+        await using var world = StartWithFullPool(out var pinger);
+        Assert.Null(pinger.Execute("").Error);
         if (state == "stopped")
             world.Database.Stop();
         else if (state == "paused")
@@ -107,43 +110,43 @@ public sealed class ConnectionPingTests
         else
             world.Database.Stall(true);
         world.AdvanceSeconds(state == "frozen" ? 1.1 : 0);
-        tester.SendQuery("");
+        pinger.SendQuery("");
         world.AdvanceSeconds(3);
 
-        Assert.Equal(0, tester.ResponseCount);
+        Assert.Equal(0, pinger.ResponseCount);
     }
 
     [Fact]
-    public async Task A_waiting_test_is_answered_when_the_database_responds_to_another_client()
+    public async Task A_waiting_ping_is_answered_when_the_database_responds_to_another_client()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (holder, slow, tester) = (world.Login(), world.Login(), world.Login());
+        var (holder, slow, pinger) = (world.Login(), world.Login(), world.Login());
         holder.Execute("begin");
         slow.SendQuery("sleep 20000");
         world.AdvanceSeconds(2);
-        tester.SendQuery(";");
+        pinger.SendQuery(";");
         world.AdvanceSeconds(2);
-        Assert.Equal(0, tester.ResponseCount);
+        Assert.Equal(0, pinger.ResponseCount);
 
         holder.Execute("commit");
         world.AdvanceSeconds(0.3);
-        Assert.Equal((1, 0), (tester.ResponseCount, slow.ResponseCount));
+        Assert.Equal((1, 0), (pinger.ResponseCount, slow.ResponseCount));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_test_replaces_the_unnamed_statement()
+    public async Task A_ping_replaces_the_unnamed_statement()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (tester, holder) = (world.Login(), world.Login());
-        tester.ExecuteExtended("echo earlier");
+        var (pinger, holder) = (world.Login(), world.Login());
+        pinger.ExecuteExtended("echo earlier");
         holder.Execute("begin");
-        tester.ExecuteExtended("");
+        pinger.ExecuteExtended("");
         holder.Execute("commit");
-        tester.Send(output => BindAndExecute(output, ""));
+        pinger.Send(output => BindAndExecute(output, ""));
         world.Run();
 
-        var response = tester.ReadResponse();
+        var response = pinger.ReadResponse();
         Assert.Null(response.Error);
         Assert.Empty(response.Rows);
         world.AssertClean();
@@ -157,10 +160,10 @@ public sealed class ConnectionPingTests
     }
 
     /// <summary>Starts a pool whose only server is in another client's transaction.</summary>
-    private static World Start(out SimClient tester)
+    private static World StartWithFullPool(out SimClient pinger)
     {
         var world = World.Start("default_pool_size = 1");
-        tester = world.Login();
+        pinger = world.Login();
         world.Login().Execute("begin");
         return world;
     }

@@ -10,10 +10,10 @@ namespace Dcp.Tests.Simulation.Overload;
 internal sealed class Jobs(World world, int seed)
 {
     private readonly System.Random _random = new(seed);
-    private readonly Stack<SimClient> _idle = new();
+    private readonly Stack<SimClient> _idleClients = new();
     private readonly List<Task> _tasks = [];
-    private readonly List<double> _useful = [];
-    private readonly List<double> _failed = [];
+    private readonly List<double> _usefulTimes = [];
+    private readonly List<double> _failureTimes = [];
 
     internal string Application { get; init; } = "shop";
 
@@ -23,27 +23,27 @@ internal sealed class Jobs(World world, int seed)
 
     internal string[] Statements { get; init; } = ["sleep 50"];
 
-    /// <summary>Seconds after which an attempt is given up. Each job has one of these.</summary>
+    /// <summary>Seconds after which an attempt is given up. Each job picks one at random.</summary>
     internal double[] Timeouts { get; init; } = [1];
 
     /// <summary>The share of jobs that give up by a cancel request. The others close their connection.</summary>
     internal double CancelShare { get; init; } = 0.5;
 
-    internal int Attempts { get; init; } = 1;
+    internal int MaxAttempts { get; init; } = 1;
 
     /// <summary>The longest time of a useful attempt, in seconds.</summary>
     internal double MaxLatency { get; private set; }
 
-    internal int Started { get; private set; }
+    internal int StartedCount { get; private set; }
 
     /// <summary>Seconds on the world's clock.</summary>
     internal double Now => world.Network.TestReactor.Clock.GetElapsedTime(0).TotalSeconds;
 
-    /// <summary>The number of useful answers from this time on.</summary>
-    internal int UsefulSince(double time = 0) => _useful.Count(finishedAt => finishedAt >= time);
+    /// <summary>The number of responses that arrived in time, from the given time on.</summary>
+    internal int UsefulSince(double time = 0) => _usefulTimes.Count(finishedAt => finishedAt >= time);
 
     /// <summary>The number of attempts that were given up or refused from this time on.</summary>
-    internal int FailedSince(double time = 0) => _failed.Count(finishedAt => finishedAt >= time);
+    internal int FailedSince(double time = 0) => _failureTimes.Count(finishedAt => finishedAt >= time);
 
     /// <summary>Lets jobs arrive at random from now on, whether earlier ones have ended or not.</summary>
     internal Jobs StartArrivals(double perSecond, double seconds) => Start(() => ArriveAsync(perSecond, Now + seconds));
@@ -71,7 +71,7 @@ internal sealed class Jobs(World world, int seed)
     {
         while (Now < end)
         {
-            _tasks.Add(RunAsync());
+            _tasks.Add(RunJobAsync());
             await DelayAsync(Math.Min(end - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
         }
     }
@@ -79,22 +79,22 @@ internal sealed class Jobs(World world, int seed)
     private async Task WorkAsync(double end)
     {
         while (Now < end)
-            await RunAsync();
+            await RunJobAsync();
     }
 
-    private async Task RunAsync()
+    private async Task RunJobAsync()
     {
-        Started++;
+        StartedCount++;
         var (timeout, cancels) = (Timeouts[_random.Next(Timeouts.Length)], _random.NextDouble() < CancelShare);
-        for (var attempt = 0; attempt < Attempts && !await TryAsync(timeout, cancels); attempt++)
+        for (var attempt = 0; attempt < MaxAttempts && !await AttemptAsync(timeout, cancels); attempt++)
             await DelayAsync(0.05);
     }
 
-    private async Task<bool> TryAsync(double timeout, bool cancels)
+    private async Task<bool> AttemptAsync(double timeout, bool cancels)
     {
         var startedAt = Now;
-        var client = _idle.TryPop(out var idle) ? idle : await LogInAsync(timeout);
-        var isUseful = client.IsReady;
+        var client = _idleClients.TryPop(out var idle) ? idle : await LogInAsync(timeout);
+        var isUseful = client.IsLoggedIn;
         SimResponse? response = null;
         for (var i = 0; i < Statements.Length && isUseful; i++)
         {
@@ -104,10 +104,10 @@ internal sealed class Jobs(World world, int seed)
             isUseful = response is { Error: null };
         }
 
-        (isUseful ? _useful : _failed).Add(Now);
+        (isUseful ? _usefulTimes : _failureTimes).Add(Now);
         if (isUseful)
             MaxLatency = Math.Max(MaxLatency, Now - startedAt);
-        if (response is null && cancels && client.IsReady && !client.IsClosed)
+        if (response is null && cancels && client.IsLoggedIn && !client.IsClosed)
             response = await CancelAsync(client);
         if (response is { Status: not TransactionStatus.Idle })
         {
@@ -118,7 +118,7 @@ internal sealed class Jobs(World world, int seed)
         if (response is null)
             client.Close();
         else
-            _idle.Push(client);
+            _idleClients.Push(client);
         return isUseful;
     }
 

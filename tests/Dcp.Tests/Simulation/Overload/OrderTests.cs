@@ -6,7 +6,7 @@ namespace Dcp.Tests.Simulation.Overload;
 /// <summary>The order of the queue when clients give up. Four servers run 80 statements of 50 ms a second.</summary>
 public sealed class OrderTests
 {
-    private const int Size = 4;
+    private const int PoolSize = 4;
     private const int Capacity = 80;
 
     [Theory]
@@ -22,17 +22,17 @@ public sealed class OrderTests
     )
     {
         await using var world = Start(reactors);
-        var jobs = new Jobs(world, 1) { CancelShare = cancelShare, Attempts = 3 }.StartArrivals(load * Capacity, 10);
+        var jobs = new Jobs(world, 1) { CancelShare = cancelShare, MaxAttempts = 3 }.StartArrivals(load * Capacity, 10);
         var startedAt = jobs.Now;
         world.AdvanceSeconds(10);
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 8 * Capacity, 8 * Capacity + Size);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 8 * Capacity, 8 * Capacity + PoolSize);
 
-        // Only the retries of the overload's own jobs still fail.
+        // From here on, only retries of jobs that began during the overload may fail.
         jobs.StartArrivals(Capacity / 2, 10);
         world.AdvanceSeconds(14);
         Assert.Equal(0, jobs.FailedSince(startedAt + 14));
-        Assert.Equal(Size, world.Database.LoginCount);
-        End(world, jobs);
+        Assert.Equal(PoolSize, world.Database.LoginCount);
+        AssertDone(world, jobs);
     }
 
     [Fact]
@@ -43,33 +43,35 @@ public sealed class OrderTests
         {
             Statements = ["begin", "sleep 25", "sleep 25", "commit"],
             Timeouts = [0.3, 1, 2],
-            Attempts = 3,
+            MaxAttempts = 3,
         };
         var startedAt = jobs.StartArrivals(10 * Capacity, 6).Now;
         world.AdvanceSeconds(6);
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 4 * Capacity, 4 * Capacity + Size);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 4 * Capacity, 4 * Capacity + PoolSize);
 
         world.AdvanceSeconds(8);
-        Assert.Equal(Size, world.Database.LoginCount);
-        End(world, jobs);
+        Assert.Equal(PoolSize, world.Database.LoginCount);
+        AssertDone(world, jobs);
     }
 
-    /// <summary>Without a refusal, the three attempts of the overload's last jobs take three seconds to fail.</summary>
+    /// <summary>
+    /// Without queue_timeout, the three attempts of the overload's last jobs take three seconds to fail.
+    /// </summary>
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
     public async Task A_short_queue_timeout_ends_all_failures_within_a_second(double load)
     {
         await using var world = Start(settings: "queue_timeout = 200ms");
-        var jobs = new Jobs(world, 1) { Attempts = 3 }.StartArrivals(load * Capacity, 4);
+        var jobs = new Jobs(world, 1) { MaxAttempts = 3 }.StartArrivals(load * Capacity, 4);
         var startedAt = jobs.Now;
         world.AdvanceSeconds(4);
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 2 * Capacity, 2 * Capacity + Size);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 2 * Capacity, 2 * Capacity + PoolSize);
 
         jobs.StartArrivals(Capacity / 2, 3);
         world.AdvanceSeconds(5);
         Assert.Equal(0, jobs.FailedSince(startedAt + 5));
-        End(world, jobs);
+        AssertDone(world, jobs);
     }
 
     [Fact]
@@ -87,13 +89,13 @@ public sealed class OrderTests
                     patient.StartArrivals(Capacity / 10, 10);
                     world.AdvanceSeconds(10);
                     var useful = impatient.UsefulSince(startedAt + 3) + patient.UsefulSince(startedAt + 3);
-                    Assert.InRange(useful, 0.9 * 7 * Capacity, 7 * Capacity + Size);
+                    Assert.InRange(useful, 0.9 * 7 * Capacity, 7 * Capacity + PoolSize);
 
                     world.AdvanceSeconds(5);
-                    Assert.Equal(patient.Started, patient.UsefulSince());
+                    Assert.Equal(patient.StartedCount, patient.UsefulSince());
                     Assert.InRange(patient.MaxLatency, 0, (1.25 * timeout.Max()) + 1);
-                    Assert.Equal(Size, world.Database.LoginCount);
-                    End(world, impatient, patient);
+                    Assert.Equal(PoolSize, world.Database.LoginCount);
+                    AssertDone(world, impatient, patient);
                 },
                 iter: Effort.Scale(8),
                 threads: 1
@@ -113,7 +115,7 @@ public sealed class OrderTests
 
         Assert.NotEqual(0, jobs.FailedSince(startedAt));
         Assert.Equal(0, jobs.FailedSince(startedAt + 8));
-        End(world, jobs);
+        AssertDone(world, jobs);
     }
 
     internal static World Start(int reactors = 1, int? seed = null, string settings = "") =>
@@ -122,11 +124,11 @@ public sealed class OrderTests
             {
                 Reactors = reactors,
                 Seed = seed,
-                Settings = $"default_pool_size = {Size}\nmax_client_conn = 10000\nlog_connections = 0\n{settings}",
+                Settings = $"default_pool_size = {PoolSize}\nmax_client_conn = 10000\nlog_connections = 0\n{settings}",
             }
         );
 
-    internal static void End(World world, params Jobs[] all)
+    internal static void AssertDone(World world, params Jobs[] all)
     {
         foreach (var jobs in all)
             jobs.AssertEnded();

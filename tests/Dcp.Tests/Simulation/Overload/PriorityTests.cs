@@ -21,17 +21,17 @@ public sealed class PriorityTests
 
         Assert.Equal(0, light.FailedSince(startedAt + 2.5));
         Assert.InRange(flood.UsefulSince(startedAt + 2), 0.9 * 6 * 60, 8 * 80);
-        OrderTests.End(world, flood, light);
+        OrderTests.AssertDone(world, flood, light);
     }
 
     [Fact]
-    public async Task A_user_in_the_background_is_rejected_first_in_a_shared_pool()
+    public async Task A_background_priority_user_is_rejected_first_in_a_shared_pool()
     {
         await using var world = World.Start(
             new WorldOptions
             {
                 Databases = "app = host=10.0.0.1 user=dave",
-                Users = "bob = quality_of_service=background",
+                UserEntries = "bob = quality_of_service=background",
                 Settings = "default_pool_size = 4\nmax_client_conn = 1000\nqueue_timeout = 0.5",
             }
         );
@@ -40,37 +40,37 @@ public sealed class PriorityTests
         var startedAt = shop.Now;
         world.AdvanceSeconds(12);
 
-        Assert.InRange(shop.FailedSince(startedAt + 2), 0, shop.Started / 100);
+        Assert.InRange(shop.FailedSince(startedAt + 2), 0, shop.StartedCount / 100);
         Assert.InRange(reports.UsefulSince(startedAt + 2), 8 * 15, 8 * 40);
-        OrderTests.End(world, reports, shop);
+        OrderTests.AssertDone(world, reports, shop);
     }
 
     [Theory]
     [InlineData("max_host_connections = 6\nhost_guaranteed = 0")]
     [InlineData("max_db_connections = 6")]
-    public async Task A_pool_in_the_background_keeps_one_server_while_another_needs_the_rest(string limit)
+    public async Task A_background_priority_pool_keeps_one_server_while_another_needs_the_rest(string limit)
     {
         await using var world = World.Start(
             new WorldOptions
             {
-                Users = "bob = quality_of_service=background",
+                UserEntries = "bob = quality_of_service=background",
                 Settings = $"default_pool_size = 10\n{limit}",
             }
         );
         var reports = new Jobs(world, 1) { User = "bob", Timeouts = [100] }.StartWorkers(10, 25);
         world.AdvanceSeconds(2);
-        Assert.Equal(6, world.Pool(user: "bob").Servers.Count);
+        Assert.Equal(6, world.PoolStats(user: "bob").Servers.Count);
 
         var shop = new Jobs(world, 2) { Timeouts = [100] }.StartWorkers(10, 10);
         world.AdvanceSeconds(2);
         var logins = world.Database.LoginCount;
         world.AdvanceSeconds(7);
-        Assert.Equal((5, 1), (world.Pool().Servers.Count, world.Pool(user: "bob").Servers.Count));
+        Assert.Equal((5, 1), (world.PoolStats().Servers.Count, world.PoolStats(user: "bob").Servers.Count));
         Assert.Equal(logins, world.Database.LoginCount);
 
         world.AdvanceSeconds(12);
-        Assert.Equal(6, world.Pool(user: "bob").Servers.Count);
+        Assert.Equal(6, world.PoolStats(user: "bob").Servers.Count);
         world.AdvanceSeconds(5);
-        OrderTests.End(world, reports, shop);
+        OrderTests.AssertDone(world, reports, shop);
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Tests.Simulation.Overload;
 /// <summary>Pools that share a limit with fewer connections than they need.</summary>
 public sealed class SharedLimitFairnessTests
 {
-    private const int Seconds = 20;
+    private const int RunSeconds = 20;
 
     private static readonly string[] s_users = ["alice", "bob", "carol", "dave"];
 
@@ -46,22 +46,22 @@ public sealed class SharedLimitFairnessTests
         await using var world = Start(0, "", "max_host_connections = 20\ndefault_pool_size = 20");
         Jobs[] busy =
         [
-            .. Enumerable.Range(0, 2).Select(i => CreatePatientJobs(world, $"busy{i}").StartWorkers(30, Seconds)),
+            .. Enumerable.Range(0, 2).Select(i => CreatePatientJobs(world, $"busy{i}").StartWorkers(30, RunSeconds)),
         ];
         world.AdvanceSeconds(1);
         Jobs[] light =
         [
             .. Enumerable
                 .Range(0, 10)
-                .Select(i => CreatePatientJobs(world, $"light{i}", seed: i).StartArrivals(3, Seconds)),
+                .Select(i => CreatePatientJobs(world, $"light{i}", seed: i).StartArrivals(3, RunSeconds)),
         ];
         world.AdvanceSeconds(2);
         var logins = world.Database.LoginCount;
-        world.AdvanceSeconds(Seconds);
+        world.AdvanceSeconds(RunSeconds);
 
         Assert.All(light, jobs => Assert.InRange(jobs.MaxLatency, 0, 0.7));
-        Assert.InRange(world.Database.LoginCount - logins, 0, light.Sum(jobs => jobs.Started) / 20);
-        OrderTests.End(world, [.. busy, .. light]);
+        Assert.InRange(world.Database.LoginCount - logins, 0, light.Sum(jobs => jobs.StartedCount) / 20);
+        OrderTests.AssertDone(world, [.. busy, .. light]);
     }
 
     [Fact]
@@ -77,9 +77,9 @@ public sealed class SharedLimitFairnessTests
             Assert.Equal("LISTEN", listener.ReadResponse().Tag);
         }
 
-        Assert.Equal((1, 0), (world.Pool().Listening.Count, world.Pool().Active));
+        Assert.Equal((1, 0), (world.PoolStats().Listening.Count, world.PoolStats().Active));
         world.AdvanceSeconds(4);
-        OrderTests.End(world, busy);
+        OrderTests.AssertDone(world, busy);
     }
 
     private static async Task RunScenarioAsync(int seed)
@@ -87,8 +87,8 @@ public sealed class SharedLimitFairnessTests
         System.Random random = new(seed);
         var databases = random.Next(1, 7);
         var users = random.Next(1, s_users.Length + 1);
-        var limited = random.Next(1, 8);
-        var (host, database, user) = (Limit(1, 8), Limit(2, 4), Limit(4, 4));
+        var limitMask = random.Next(1, 8);
+        var (host, database, user) = (RandomLimit(1, 8), RandomLimit(2, 4), RandomLimit(4, 4));
         await using var world = Start(
             random.Next(2) * databases,
             "",
@@ -103,7 +103,7 @@ public sealed class SharedLimitFairnessTests
             random.Next(1, 4),
             seed
         );
-        // A listener takes a place for good, so each limit needs another one.
+        // A listener occupies a slot permanently, so every limit must allow more than one.
         var listener =
             host != 1 && database != 1 && user != 1 && random.Next(2) == 0 ? world.Login("alice", "d0") : null;
         listener?.SendQuery("listen news");
@@ -115,11 +115,11 @@ public sealed class SharedLimitFairnessTests
                 CreatePatientJobs(world, $"d{i / users}", s_users[i % users], seed + i),
                 (Load)random.Next(4)
             );
-            all.Add((Begin(jobs, load), load));
+            all.Add((StartLoad(jobs, load), load));
         }
 
         var slots = Math.Min(ToCapacity(host, 1), Math.Min(ToCapacity(database, databases), ToCapacity(user, users)));
-        for (var i = 0; i < 10 * Seconds; i++)
+        for (var i = 0; i < 10 * RunSeconds; i++)
         {
             world.AdvanceSeconds(0.1);
             Assert.InRange(world.Database.Backends.Count, 0, slots);
@@ -128,26 +128,26 @@ public sealed class SharedLimitFairnessTests
         var logins = world.Database.LoginCount;
         world.AdvanceSeconds(2 * all.Count);
 
-        // Even with a single place, each pool waits for one turn of each other pool, for its login and its request.
-        Assert.All(all, one => Assert.Equal(one.Jobs.Started, one.Jobs.UsefulSince()));
+        // Even with a single slot, each pool waits for one turn of each other pool, for its login and its request.
+        Assert.All(all, one => Assert.Equal(one.Jobs.StartedCount, one.Jobs.UsefulSince()));
         Assert.All(all, one => Assert.InRange(one.Jobs.MaxLatency, 0, (1.5 * all.Count) + 1));
-        // Each place changes its pool once a second. A light request may take one, which then goes back.
-        var light = all.Where(one => one.Load is Load.Idle or Load.Light).Sum(one => one.Jobs.Started);
-        Assert.InRange(logins, 1, (slots * (Seconds + 1)) + (2 * (light + all.Count)));
-        OrderTests.End(world, [.. all.Select(one => one.Jobs)]);
+        // Each slot moves to another pool once a second. A light request may also borrow a slot, which then moves back.
+        var light = all.Where(one => one.Load is Load.Idle or Load.Light).Sum(one => one.Jobs.StartedCount);
+        Assert.InRange(logins, 1, (slots * (RunSeconds + 1)) + (2 * (light + all.Count)));
+        OrderTests.AssertDone(world, [.. all.Select(one => one.Jobs)]);
 
-        int Limit(int bit, int max) => (limited & bit) == 0 ? 0 : random.Next(1, max + 1);
+        int RandomLimit(int bit, int max) => (limitMask & bit) == 0 ? 0 : random.Next(1, max + 1);
 
         int ToCapacity(int limit, int times) => limit == 0 ? (4 * all.Count) + 1 : limit * times;
     }
 
-    private static Jobs Begin(Jobs jobs, Load load) =>
+    private static Jobs StartLoad(Jobs jobs, Load load) =>
         load switch
         {
             Load.Idle => jobs.StartWorkers(1, 0.01),
-            Load.Light => jobs.StartArrivals(0.5, Seconds),
-            Load.Steady => jobs.StartWorkers(1, Seconds),
-            _ => jobs.StartWorkers(6, Seconds),
+            Load.Light => jobs.StartArrivals(0.5, RunSeconds),
+            Load.Steady => jobs.StartWorkers(1, RunSeconds),
+            _ => jobs.StartWorkers(6, RunSeconds),
         };
 
     private static Jobs CreatePatientJobs(World world, string database, string user = "alice", int seed = 1) =>
@@ -159,13 +159,16 @@ public sealed class SharedLimitFairnessTests
         };
 
     /// <param name="entries">Number of databases with an entry. Others come from the fallback entry.</param>
-    private static World Start(int entries, string keys, string settings, int reactors = 1, int? seed = null) =>
+    private static World Start(int entries, string entryOptions, string settings, int reactors = 1, int? seed = null) =>
         World.Start(
             new WorldOptions
             {
                 Databases = string.Join(
                     '\n',
-                    Enumerable.Range(0, entries).Select(i => $"d{i} = host=10.0.0.1 {keys}").Append("* = host=10.0.0.1")
+                    Enumerable
+                        .Range(0, entries)
+                        .Select(i => $"d{i} = host=10.0.0.1 {entryOptions}")
+                        .Append("* = host=10.0.0.1")
                 ),
                 Settings = $"max_client_conn = 10000\n{settings}",
                 Reactors = reactors,

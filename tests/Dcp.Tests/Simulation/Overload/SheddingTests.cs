@@ -9,8 +9,8 @@ public sealed class SheddingTests
     [InlineData(1, 0.25, 15)]
     [InlineData(2, 0.02, 15)]
     [InlineData(2, 0.67, 15)]
-    public async Task Clients_that_give_up_early_cause_no_timeout_in_a_pool_that_copes(
-        int impatient,
+    public async Task Impatient_clients_cause_no_timeouts_for_others_without_an_overload(
+        int impatientWorkers,
         double timeout,
         double seconds
     )
@@ -18,13 +18,13 @@ public sealed class SheddingTests
         await using var world = OrderTests.Start();
         var workers = new Jobs(world, 1).StartWorkers(workers: 56, seconds: 18);
         world.AdvanceSeconds(2);
-        var others = new Jobs(world, 2) { Timeouts = [timeout] }.StartWorkers(impatient, seconds);
+        var others = new Jobs(world, 2) { Timeouts = [timeout] }.StartWorkers(impatientWorkers, seconds);
         world.AdvanceSeconds(18);
 
         Assert.InRange(others.FailedSince(), 3, int.MaxValue);
         Assert.Equal(0, workers.FailedSince());
         Assert.InRange(workers.MaxLatency, 0.7, 0.8);
-        OrderTests.End(world, workers, others);
+        OrderTests.AssertDone(world, workers, others);
     }
 
     [Fact]
@@ -33,12 +33,15 @@ public sealed class SheddingTests
         await using var world = OrderTests.Start();
         var workers = new Jobs(world, 1).StartWorkers(workers: 40, seconds: 6);
         world.AdvanceSeconds(2);
-        var ended = new Jobs(world, 2) { Timeouts = [0.52], CancelShare = 0 }.StartWorkers(workers: 16, seconds: 0.1);
+        var terminatedJobs = new Jobs(world, 2) { Timeouts = [0.52], CancelShare = 0 }.StartWorkers(
+            workers: 16,
+            seconds: 0.1
+        );
         world.AdvanceSeconds(6);
 
-        Assert.InRange(ended.FailedSince(), 12, 16);
+        Assert.InRange(terminatedJobs.FailedSince(), 12, 16);
         Assert.InRange(workers.MaxLatency, 0.5, 0.75);
-        OrderTests.End(world, workers, ended);
+        OrderTests.AssertDone(world, workers, terminatedJobs);
     }
 
     /// <summary>Served in order, a stuck request holds its server only for the rest of its timeout.</summary>
@@ -62,8 +65,8 @@ public sealed class SheddingTests
         world.AdvanceSeconds(15);
 
         Assert.Equal(0, stuck.UsefulSince());
-        Assert.InRange(fast.FailedSince(), 0, fast.Started * maxPercentFailed / 100);
-        OrderTests.End(world, fast, stuck);
+        Assert.InRange(fast.FailedSince(), 0, fast.StartedCount * maxPercentFailed / 100);
+        OrderTests.AssertDone(world, fast, stuck);
     }
 
     [Fact]
@@ -76,7 +79,7 @@ public sealed class SheddingTests
         world.AdvanceSeconds(13);
 
         Assert.InRange(fast.FailedSince(startedAt + 5), 0, 5 * 100 * 0.05);
-        OrderTests.End(world, fast, slow);
+        OrderTests.AssertDone(world, fast, slow);
     }
 
     [Fact]
@@ -92,7 +95,7 @@ public sealed class SheddingTests
         world.AdvanceSeconds(10);
         Assert.InRange(slow.UsefulSince(startedAt + 10), 0.9 * 5 * 20, (5 * 20) + 4);
         world.AdvanceSeconds(3);
-        OrderTests.End(world, fast, slow);
+        OrderTests.AssertDone(world, fast, slow);
     }
 
     [Fact]
@@ -106,7 +109,7 @@ public sealed class SheddingTests
 
         Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 6 * 80, (6 * 80) + 4);
         world.AdvanceSeconds(4);
-        OrderTests.End(world, trivial, jobs);
+        OrderTests.AssertDone(world, trivial, jobs);
     }
 
     [Fact]
@@ -121,7 +124,7 @@ public sealed class SheddingTests
 
         Assert.InRange(jobs.UsefulSince(startedAt + 4), 0.9 * 8 * 20, (8 * 20) + 4);
         world.AdvanceSeconds(4);
-        OrderTests.End(world, before, jobs);
+        OrderTests.AssertDone(world, before, jobs);
     }
 
     [Theory]
@@ -131,11 +134,11 @@ public sealed class SheddingTests
     {
         await using var world = OrderTests.Start();
         var patient = new Jobs(world, 1) { Timeouts = [timeout] }.StartArrivals(50, 10);
-        var hasty = new Jobs(world, 2).StartArrivals(120, 10);
+        var impatientJobs = new Jobs(world, 2).StartArrivals(120, 10);
         world.AdvanceSeconds(14);
 
         Assert.Equal(0, patient.FailedSince());
-        OrderTests.End(world, patient, hasty);
+        OrderTests.AssertDone(world, patient, impatientJobs);
     }
 
     [Fact]
@@ -143,8 +146,8 @@ public sealed class SheddingTests
     {
         await using var world = OrderTests.Start();
         var patient = new Jobs(world, 1) { Timeouts = [1.6] }.StartArrivals(60, 16);
-        var hasty = new Jobs(world, 2).StartArrivals(120, 16);
-        var startedAt = hasty.Now;
+        var impatientJobs = new Jobs(world, 2).StartArrivals(120, 16);
+        var startedAt = impatientJobs.Now;
         world.AdvanceSeconds(3);
         world.Database.Stall(true);
         world.AdvanceSeconds(1);
@@ -153,7 +156,7 @@ public sealed class SheddingTests
 
         Assert.NotEqual(0, patient.FailedSince());
         Assert.Equal(0, patient.FailedSince(startedAt + 12));
-        OrderTests.End(world, patient, hasty);
+        OrderTests.AssertDone(world, patient, impatientJobs);
     }
 
     [Fact]
@@ -165,7 +168,7 @@ public sealed class SheddingTests
         world.AdvanceSeconds(9);
 
         Assert.InRange(jobs.UsefulSince(startedAt + 2), 0, 20);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
@@ -182,7 +185,7 @@ public sealed class SheddingTests
         Assert.False(IsShedding(world));
         Assert.NotEqual(0, probe.FailedSince(probe.Now - 1));
         world.AdvanceSeconds(3);
-        OrderTests.End(world, burst, probe, workers);
+        OrderTests.AssertDone(world, burst, probe, workers);
     }
 
     [Fact]
@@ -192,12 +195,12 @@ public sealed class SheddingTests
         var workers = new Jobs(world, 1).StartWorkers(workers: 56, seconds: 3);
         world.AdvanceSeconds(2);
         var client = world.BeginLogin(parameters: ("TimeZone", "Asia/Tokyo"));
-        Assert.False(client.IsReady);
+        Assert.False(client.IsLoggedIn);
 
         world.AdvanceSeconds(0.06);
-        Assert.True(client.IsReady);
+        Assert.True(client.IsLoggedIn);
         world.AdvanceSeconds(2);
-        OrderTests.End(world, workers);
+        OrderTests.AssertDone(world, workers);
     }
 
     private static bool IsShedding(World world) =>

@@ -19,14 +19,14 @@ public sealed class SlowPoolDiagnosisTests
         var jobs = new Jobs(world, 1).StartWorkers(workers, seconds: 20);
         for (var second = 0; second < 21; second++)
         {
-            world.Pooler.Diagnostics.Watch();
+            world.Pooler.Diagnostics.MarkWatched();
             world.AdvanceSeconds(1);
         }
 
         Assert.InRange(jobs.UsefulSince(), 1500, 1700);
         Assert.Empty(world.Pooler.Log.Problems.All);
         Assert.Equal(4, world.Database.LoginCount);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
@@ -42,13 +42,16 @@ public sealed class SlowPoolDiagnosisTests
         world.AdvanceSeconds(5);
 
         Assert.Empty(world.Pooler.Log.Problems.All);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Theory]
     [InlineData("sleep 2", false)]
     [InlineData("sleep 50", true)]
-    public async Task Expensive_state_explains_a_queue_only_of_short_transactions(string sql, bool isPoolNamed)
+    public async Task Expensive_session_state_is_blamed_for_a_queue_only_if_transactions_are_short(
+        string sql,
+        bool expectsPoolProblem
+    )
     {
         await using var world = OrderTests.Start();
         var jobs = new Jobs(world, 1) { Statements = [sql] }.StartWorkers(workers: 20, seconds: 6);
@@ -56,9 +59,9 @@ public sealed class SlowPoolDiagnosisTests
         _ = world.Pooler.Log.Problems.Add(ProblemKind.State, "app/alice", "session state is expensive");
         world.AdvanceSeconds(4.5);
 
-        Assert.Equal(isPoolNamed, GetActiveProblems(world).Any(problem => problem.Kind == ProblemKind.Pool));
+        Assert.Equal(expectsPoolProblem, GetActiveProblems(world).Any(problem => problem.Kind == ProblemKind.Pool));
         world.AdvanceSeconds(2);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
@@ -76,9 +79,9 @@ public sealed class SlowPoolDiagnosisTests
         Assert.Equal(4, world.Database.LoginCount);
 
         // The scripted database has no pg_stat_activity.
-        var watching = world.Pooler.Diagnostics.WatchAsync();
+        var watchTask = world.Pooler.Diagnostics.WatchAsync();
         world.Run();
-        await watching;
+        await watchTask;
         Assert.Contains("dcp cannot query it: ", GetSingleProblem(world, ProblemKind.Pool), StringComparison.Ordinal);
         Assert.Equal((5, 4), (world.Database.LoginCount, world.Database.Backends.Count));
 
@@ -86,7 +89,7 @@ public sealed class SlowPoolDiagnosisTests
         Assert.Empty(GetActiveProblems(world));
         Assert.Equal(6, world.Database.LoginCount);
         Assert.Equal((1, 1), (world.Log.Count("the pool is full"), world.Log.Count("app/alice: back to normal")));
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
@@ -94,7 +97,7 @@ public sealed class SlowPoolDiagnosisTests
     {
         await using var world = OrderTests.Start(settings: "max_db_connections = 2");
         var jobs = new Jobs(world, 1).StartWorkers(workers: 10, seconds: 10);
-        world.Pooler.Diagnostics.Watch();
+        world.Pooler.Diagnostics.MarkWatched();
         world.AdvanceSeconds(8);
 
         Assert.StartsWith(
@@ -104,11 +107,11 @@ public sealed class SlowPoolDiagnosisTests
         );
         world.AdvanceSeconds(3);
         Assert.Equal(2, world.Database.PeakSessions);
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
-    public async Task An_idle_transaction_is_reported_with_the_statements_that_hang_since()
+    public async Task An_idle_transaction_is_reported_with_the_statements_it_may_block()
     {
         await using var world = World.Start();
         var job = Login(world, "nightly-job");
@@ -179,7 +182,7 @@ public sealed class SlowPoolDiagnosisTests
     public async Task Clients_that_give_up_and_retry_are_reported_next_to_the_cause()
     {
         await using var world = OrderTests.Start();
-        var jobs = new Jobs(world, 1) { Attempts = 3 }.StartArrivals(perSecond: 160, seconds: 12);
+        var jobs = new Jobs(world, 1) { MaxAttempts = 3 }.StartArrivals(perSecond: 160, seconds: 12);
         world.AdvanceSeconds(12);
 
         var problems = GetActiveProblems(world).OrderBy(problem => problem.Kind).ToArray();
@@ -191,7 +194,7 @@ public sealed class SlowPoolDiagnosisTests
         );
         world.AdvanceSeconds(10);
         Assert.Empty(GetActiveProblems(world));
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 
     [Fact]
@@ -215,7 +218,7 @@ public sealed class SlowPoolDiagnosisTests
     public async Task A_password_that_the_database_rejects_is_a_problem_until_a_login_succeeds(string entry)
     {
         await using var world = World.Start(new WorldOptions { Databases = entry });
-        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidPassword, "password authentication failed");
+        world.Database.LoginError = ErrorFields.Fatal(SqlState.InvalidPassword, "password authentication failed");
         world.BeginLogin();
         world.AdvanceSeconds(20);
         Assert.Equal(
@@ -224,7 +227,7 @@ public sealed class SlowPoolDiagnosisTests
             GetSingleProblem(world, ProblemKind.Login)
         );
 
-        world.Database.Rejection = null;
+        world.Database.LoginError = null;
         world.Login();
         Assert.Empty(GetActiveProblems(world));
         world.AssertClean();
@@ -250,19 +253,23 @@ public sealed class SlowPoolDiagnosisTests
     public async Task An_auth_user_without_a_password_is_reported()
     {
         await using var world = World.Start("auth_type = md5\nauth_user = keeper\nauth_query = secret $1");
-        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.Database.Secrets["keeper"] = World.Password;
         var client = world.BeginLogin("erin");
 
         const string advice = "No password for user \"keeper\": add it to auth_file.";
         Assert.EndsWith(advice, GetSingleProblem(world, ProblemKind.Login), StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count(advice));
-        Assert.DoesNotContain("keeper", $"{client.Fatal?.Message} {client.Fatal?.Detail}", StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "keeper",
+            $"{client.FatalError?.Message} {client.FatalError?.Detail}",
+            StringComparison.Ordinal
+        );
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Rejected_clients_are_one_problem_from_the_fifth_on()
+    public async Task Five_rejected_logins_are_reported_as_one_problem()
     {
         await using var world = World.Start();
         for (var i = 0; i < 4; i++)

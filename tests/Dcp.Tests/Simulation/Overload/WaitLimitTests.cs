@@ -21,10 +21,10 @@ public sealed class WaitLimitTests
         world.Run();
         client.SendQuery("echo never");
         world.AdvanceSeconds(limit - 0.001);
-        Assert.Null(client.Fatal);
+        Assert.Null(client.FatalError);
         world.AdvanceSeconds(0.002);
 
-        Assert.Equal(("query_wait_timeout", true), (client.Fatal?.Message, client.IsClosed));
+        Assert.Equal(("query_wait_timeout", true), (client.FatalError?.Message, client.IsClosed));
         world.AssertClean();
     }
 
@@ -57,7 +57,7 @@ public sealed class WaitLimitTests
     }
 
     [Fact]
-    public async Task Queue_timeout_does_not_take_the_BEGIN_from_a_pipeline()
+    public async Task Queue_timeout_does_not_fail_a_BEGIN_with_pipelined_requests_behind_it()
     {
         await using var world = World.Start("default_pool_size = 1\nqueue_timeout = 0.5");
         var (holder, client) = (world.Login(), world.Login());
@@ -82,6 +82,6 @@ public sealed class WaitLimitTests
         Assert.InRange(jobs.UsefulSince(), 0.95 * 800, 830);
         Assert.InRange(jobs.MaxLatency, 0, 0.301);
         Assert.DoesNotContain(world.Log.Lines, line => line.Contains("closing because", StringComparison.Ordinal));
-        OrderTests.End(world, jobs);
+        OrderTests.AssertDone(world, jobs);
     }
 }

@@ -4,8 +4,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Random;
 
 /// <summary>
-/// A client that does what clients do, in an order by chance, and checks that every response is its own. On the reactor
-/// outside.
+/// A client that sends random requests, and checks that every response is its own. Runs on the test reactor.
 /// </summary>
 internal sealed class RandomClient(World world, RandomPlan plan, int number, int seed, TimeSpan timeout)
 {
@@ -14,7 +13,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
     private readonly string _name = $"c{number}";
     private SimClient _client = null!;
     private int _tokenCount;
-    private bool _cancelled;
+    private bool _hasSentCancel;
 
     internal async Task RunAsync()
     {
@@ -24,7 +23,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
                 return;
             _client = client;
             client.ResponseTimeout = timeout;
-            _cancelled = false;
+            _hasSentCancel = false;
             client.LogIn(_user, "app", World.Password, ("application_name", _name), ("TimeZone", $"Zone/{number % 2}"));
             if (await client.WaitForLoginAsync())
                 await RunSessionAsync();
@@ -50,7 +49,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
         }
     }
 
-    /// <summary>False: this connection is over.</summary>
+    /// <summary>Runs one random step. Returns false if the connection has ended.</summary>
     private Task<bool> RunRandomStepAsync() =>
         _random.Next(plan.IsFaultFree ? 12 : 16) switch
         {
@@ -126,7 +125,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
             await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(300)));
             if (await world.ConnectAsync() is { } canceller)
             {
-                _cancelled = true;
+                _hasSentCancel = true;
                 canceller.Send(output =>
                     FrontendMessages.WriteCancelRequest(output, _client.ProcessId, _client.CancelKey.Span)
                 );
@@ -165,9 +164,9 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
         _client.SendQuery($"copy out {count} {size}");
         if (_random.Next(4) == 0)
         {
-            _client.Pause();
+            _client.PauseReading();
             await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(500)));
-            _client.Resume();
+            _client.ResumeReading();
         }
 
         var response = await _client.ReadResponseAsync();
@@ -199,7 +198,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
         return response?.SqlState == "22012" || CheckResponse(response, "nothing");
     }
 
-    /// <summary>Sends a part of a message, and is gone.</summary>
+    /// <summary>Sends part of a message, then ends the session.</summary>
     private async Task<bool> AbortMidMessageAsync()
     {
         var bytes = MessageBytes.From(output => FrontendMessages.WriteQuery(output, $"echo {NextToken()}"));
@@ -210,20 +209,20 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
     }
 
     /// <summary>
-    /// The response is the one expected, or the end of the connection, or an error that there is a reason for. It is
-    /// never that of another query. False: the connection is over.
+    /// Asserts the expected response, or a disconnect or error that the plan explains; never another query's response.
+    /// Returns false if the connection has ended.
     /// </summary>
     private bool CheckResponse(SimResponse? response, string row, string? tag = null)
     {
         if (response is null)
         {
-            ReportUnexpected($"the connection ended: {_client.Fatal}");
+            ReportUnexpected($"the connection ended: {_client.FatalError}");
             return false;
         }
 
         if (response.Error is { } error)
         {
-            var cancelled = _cancelled && error.SqlState == SqlState.QueryCanceled;
+            var cancelled = _hasSentCancel && error.SqlState == SqlState.QueryCanceled;
             Assert.True(
                 cancelled || error.SqlState == SqlState.InFailedTransaction || !plan.IsFaultFree,
                 $"{_name} got {error}"

@@ -13,7 +13,7 @@ internal sealed record RandomPlan
     /// <summary>Nothing goes wrong at all: then every client must get every response.</summary>
     internal required bool IsFaultFree { get; init; }
 
-    /// <summary>Of a hundred network connections, those with a random <see cref="FaultPlan"/>.</summary>
+    /// <summary>The percentage of network connections with a random <see cref="FaultPlan"/>.</summary>
     internal required int FaultPercent { get; init; }
 
     internal required string PoolMode { get; init; }
@@ -21,9 +21,9 @@ internal sealed record RandomPlan
     internal required string Settings { get; init; }
 
     /// <summary>The entry of the database.</summary>
-    internal required string Database { get; init; }
+    internal required string DatabaseEntry { get; init; }
 
-    internal required int Clients { get; init; }
+    internal required int ClientCount { get; init; }
 
     internal required int PipeCapacity { get; init; }
 
@@ -77,13 +77,13 @@ internal sealed record RandomPlan
             lines.Add($"transaction_state = {Pick(secondRandom, "follow", "pin")}");
         return new RandomPlan
         {
-            Database = $"app = host=10.0.0.1{Pick(secondRandom, "", " flavor=cockroachdb check=off")}",
+            DatabaseEntry = $"app = host=10.0.0.1{Pick(secondRandom, "", " flavor=cockroachdb check=off")}",
             Seed = seed,
             IsFaultFree = isFaultFree,
             FaultPercent = isFaultFree ? 0 : Pick(random, 0, 5, 20, 50),
             PoolMode = mode,
             Settings = string.Join('\n', lines),
-            Clients = random.Next(2, 9),
+            ClientCount = random.Next(2, 9),
             PipeCapacity = Pick(random, 300, 4096, 16 * 1024),
         };
     }
@@ -98,7 +98,7 @@ internal sealed record RandomPlan
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"seed {Seed}: {(IsFaultFree ? "calm" : $"{FaultPercent} % of connections with faults")}, {Clients} clients, pipes of {PipeCapacity}; {Settings.Replace("\n", ", ", StringComparison.Ordinal)}"
+            $"seed {Seed}: {(IsFaultFree ? "calm" : $"{FaultPercent} % of connections with faults")}, {ClientCount} clients, pipes of {PipeCapacity}; {Settings.Replace("\n", ", ", StringComparison.Ordinal)}"
         );
 
     private static T Pick<T>(System.Random random, params T[] values) => values[random.Next(values.Length)];

@@ -9,7 +9,7 @@ namespace Dcp.Tests.Simulation.Random;
 
 /// <summary>
 /// Hosts come, go and change their roles, and each reload brings other databases, limits and ways to read. In the end
-/// all is as if the last file had been there from the start.
+/// the pooler must behave as if it had started with the last configuration.
 /// </summary>
 internal sealed class RandomReload(int seed)
 {
@@ -21,13 +21,13 @@ internal sealed class RandomReload(int seed)
     private ScriptedDatabase[] _hosts = [];
     private uint _timeline;
 
-    /// <summary>The log with all files, for a failure's message.</summary>
+    /// <summary>The log, including every configuration, for a failure's message.</summary>
     internal string Trace { get; private set; } = "";
 
     internal async Task RunAsync()
     {
         await using var world = World.Start(CreateOptions() with { Reactors = _random.Next(1, 3), Seed = seed });
-        _hosts = [world.Database, Host(world, "10.0.0.2"), Host(world, "10.0.0.3")];
+        _hosts = [world.Database, CreateHost(world, "10.0.0.2"), CreateHost(world, "10.0.0.3")];
         world.Database.ChecksOwners = false;
         Promote(0);
         try
@@ -57,7 +57,7 @@ internal sealed class RandomReload(int seed)
                 _clients.Add(client);
                 break;
             case < 20 when _clients.Count > 0:
-                if (Pick(_clients) is { IsReady: true, IsClosed: false } sender)
+                if (Pick(_clients) is { IsLoggedIn: true, IsClosed: false } sender)
                     SendRandomQueries(sender);
                 break;
             case 20 when _clients.Count > 0:
@@ -98,7 +98,7 @@ internal sealed class RandomReload(int seed)
         switch (_random.Next(8))
         {
             case 0:
-                host.Rejection = host.Rejection is null
+                host.LoginError = host.LoginError is null
                     ? ErrorFields.Fatal(Pick("57P03", "28000", "3D000", "53300"), "no")
                     : null;
                 break;
@@ -106,7 +106,9 @@ internal sealed class RandomReload(int seed)
                 host.Behaviour = (LoginBehaviour)_random.Next(7);
                 break;
             case 2:
-                host.HangOn = host.HangOn is null ? Pick("txid_snapshot_xmin", "pg_settings", "echo", "RESET") : null;
+                host.HangOnText = host.HangOnText is null
+                    ? Pick("txid_snapshot_xmin", "pg_settings", "echo", "RESET")
+                    : null;
                 break;
             case 3:
                 world.Pools.PauseAll();
@@ -123,7 +125,7 @@ internal sealed class RandomReload(int seed)
                 var state = Pick(AdminState.Ready, AdminState.Drain, AdminState.Maint);
                 _ = database.Targets?.TrySetAdmin(Pick("10.0.0.1", "10.0.0.2", "10.0.0.3"), state, null);
                 break;
-            case 7 when _clients.Find(client => client is { IsReady: true, IsClosed: false }) is { } client:
+            case 7 when _clients.Find(client => client is { IsLoggedIn: true, IsClosed: false }) is { } client:
                 if (world.TryConnect() is { } canceller)
                     canceller.Send(output =>
                         FrontendMessages.WriteCancelRequest(output, client.ProcessId, client.CancelKey.Span)
@@ -164,7 +166,7 @@ internal sealed class RandomReload(int seed)
         Promote(0);
         foreach (var host in _hosts)
         {
-            (host.Rejection, host.HangOn, host.Behaviour) = (null, null, LoginBehaviour.Normal);
+            (host.LoginError, host.HangOnText, host.Behaviour) = (null, null, LoginBehaviour.Normal);
             host.LoginDelay = TimeSpan.Zero;
             host.Stall(false);
             if (!host.IsListening)
@@ -178,23 +180,25 @@ internal sealed class RandomReload(int seed)
 
     private void AssertLikeFreshStart(World world)
     {
-        var catalog = world.Pooler.Host.Registry;
-        foreach (var database in catalog.Databases)
+        var registry = world.Pooler.Host.Registry;
+        foreach (var database in registry.Databases)
         {
             var client = world.BeginLogin("alice", database.Name);
             world.AdvanceSeconds(5);
-            Assert.True(client.IsReady, $"no login to {database.Name}: {client.Fatal}");
+            Assert.True(client.IsLoggedIn, $"no login to {database.Name}: {client.FatalError}");
             Assert.Equal("alive", client.Execute("echo alive").Row);
         }
 
-        // Refused clients stay a problem for a minute.
+        // Rejected logins are listed as a problem for a minute.
         if (world.Pools.Log.Problems.IsActive(ProblemKind.Login, "clients"))
             world.AdvanceSeconds(62);
         Assert.DoesNotContain(world.Pools.Log.Problems.All, problem => problem.Until is null);
-        Assert.All(world.Pools.All, pool => Assert.Equal(catalog.GetSettings(pool.Database, pool.User), pool.Settings));
+        Assert.All(world.Pools.All, pool =>
+            Assert.Equal(registry.GetSettings(pool.Database, pool.User), pool.Settings)
+        );
         Assert.Distinct(world.Pools.All.Select(pool => (pool.Database.Name, pool.User.Name)));
         world.AssertClean();
-        Assert.All(catalog.HostLimits.All, host => Assert.Equal(0, host.Total.Count));
+        Assert.All(registry.HostLimits.All, host => Assert.Equal(0, host.TotalLimit.Count));
         Assert.All(world.Pools.All, pool => Assert.Equal(0, pool.Database.HostSlotCount));
         Assert.All(_hosts, host => Assert.Empty(host.Backends));
     }
@@ -212,14 +216,14 @@ internal sealed class RandomReload(int seed)
         _timeline++;
         for (var i = 0; i < _hosts.Length; i++)
         {
-            _hosts[i].Defaults[TargetRole.InHotStandby] = i == primary ? "off" : "on";
-            _hosts[i].Defaults[TargetRole.ReadOnlyDefault] = "off";
+            _hosts[i].Defaults[TargetRole.HotStandbyParameter] = i == primary ? "off" : "on";
+            _hosts[i].Defaults[TargetRole.ReadOnlyParameter] = "off";
             _hosts[i].Schema.Timeline = i == primary ? _timeline : 0;
             _hosts[i].Schema.Wal = new WalPosition(i != primary, 100 * _timeline, _timeline);
         }
     }
 
-    private static ScriptedDatabase Host(World world, string address) =>
+    private static ScriptedDatabase CreateHost(World world, string address) =>
         new(world.Network, new IPEndPoint(IPAddress.Parse(address), 5432)) { ChecksOwners = false };
 
     private WorldOptions CreateOptions()
@@ -230,14 +234,14 @@ internal sealed class RandomReload(int seed)
             if (name != "app" && _random.Next(4) == 0)
                 continue;
             var hosts = Pick("10.0.0.1,10.0.0.2", "10.0.0.1,10.0.0.2,10.0.0.3", "10.0.0.1,10.0.0.3");
-            var use = Pick(
+            var routingOption = Pick(
                 "target_session_attrs=read-write",
                 "target_session_attrs=prefer-standby",
                 "reads=declared",
                 "reads=statement"
             );
             var entryKeys = Pick("", "pool_size=2", "max_db_connections=3", "min_pool_size=1");
-            entries.Add($"{name} = host={hosts} check_user=alice check=pgsql inter=1s {use} {entryKeys}");
+            entries.Add($"{name} = host={hosts} check_user=alice check=pgsql inter=1s {routingOption} {entryKeys}");
         }
 
         if (_random.Next(3) == 0)

@@ -7,7 +7,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Random;
 
 /// <summary>
-/// Runs a <see cref="RandomPlan"/>: clients do what clients do, the network and the database go wrong, and in the end
+/// Runs a <see cref="RandomPlan"/>: clients send random requests, the network and the database fail, and in the end
 /// each client has had its own responses and no other, the pooler still works, and nothing is left over. The same seed
 /// gives the same run.
 /// </summary>
@@ -40,9 +40,9 @@ internal sealed class RandomRun
                 Reactors = 2,
                 Seed = _plan.Seed,
                 PipeCapacity = _plan.PipeCapacity,
-                Databases = _plan.Database,
+                Databases = _plan.DatabaseEntry,
                 Settings = _plan.Settings,
-                Faults = inner =>
+                WrapTransport = inner =>
                     _faults = new FaultTransport(inner, subject =>
                         _faultsStopped ? FaultPlan.None : _plan.GetFaults(subject.Number)
                     ),
@@ -80,7 +80,7 @@ internal sealed class RandomRun
     private List<Task> StartClients(World world)
     {
         List<Task> tasks = [];
-        for (var i = 0; i < _plan.Clients; i++)
+        for (var i = 0; i < _plan.ClientCount; i++)
         {
             RandomClient client = new(world, _plan, i, _random.Next(), s_timeout);
             MemoryTransport.RunInContext(world.Network.TestReactor, () => tasks.Add(client.RunAsync()));
@@ -109,7 +109,7 @@ internal sealed class RandomRun
                     database.Start();
                 break;
             case 3:
-                database.Rejection = database.Rejection is null
+                database.LoginError = database.LoginError is null
                     ? ErrorFields.Fatal(_random.Next(2) == 0 ? "57P03" : "28000", "no")
                     : null;
                 break;
@@ -134,7 +134,7 @@ internal sealed class RandomRun
                 world.Reload(
                     new WorldOptions
                     {
-                        Databases = _plan.Database,
+                        Databases = _plan.DatabaseEntry,
                         Settings = $"{_plan.Settings}\ndefault_pool_size = {_random.Next(5)}",
                     }
                 );
@@ -148,7 +148,7 @@ internal sealed class RandomRun
     {
         _faultsStopped = true;
         var database = world.Database;
-        database.Rejection = null;
+        database.LoginError = null;
         database.Behaviour = LoginBehaviour.Normal;
         database.LoginDelay = database.CancelDelay = TimeSpan.Zero;
         database.Stall(false);
@@ -157,7 +157,7 @@ internal sealed class RandomRun
         PoolSet.Resume(world.Pooler.Host.Registry.Databases);
     }
 
-    /// <summary>After all that, a client is served as if nothing had been.</summary>
+    /// <summary>Asserts that a new client is served normally after the faults.</summary>
     private static void AssertAlive(World world)
     {
         foreach (var pool in world.Pools.All)

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Dcp.Tests.Simulation.Random;
 
 /// <summary>
-/// Seeds: DCP_SIM_SEEDS says how many (50), DCP_SIM_FIRST with which to begin (1). A seed that fails is repeated by
-/// <c>DCP_SIM_FIRST=N DCP_SIM_SEEDS=1</c>.
+/// DCP_SIM_SEEDS sets the number of seeds (default 50), and DCP_SIM_FIRST the first seed (default 1). A seed that fails
+/// is repeated by <c>DCP_SIM_FIRST=N DCP_SIM_SEEDS=1</c>.
 /// </summary>
 public sealed class RandomTests
 {
@@ -21,7 +21,7 @@ public sealed class RandomTests
     }
 
     [Fact]
-    public async Task After_random_reloads_and_outages_nothing_is_left_of_earlier_files()
+    public async Task After_random_reloads_and_outages_only_the_last_configuration_applies()
     {
         var first = ReadIntVariable("DCP_SIM_FIRST", 1);
         for (var seed = first; seed < first + (ReadIntVariable("DCP_SIM_SEEDS", 50) / 10); seed++)

@@ -8,16 +8,16 @@ internal sealed partial class ScriptedBackend
     private bool ExecuteConflict(ScriptedStatement statement)
     {
         var name = statement.Argument(0);
-        var failures = _database.Conflicts.GetValueOrDefault(name);
-        _database.Conflicts[name] = failures + 1;
-        var isRows = statement.Verb == "values";
-        for (var i = 0; isRows && i < statement.Number(2); i++)
-            BackendMessages.WriteDataRow(_connection, new string('x', statement.Number(3)));
-        if (failures < statement.Number(1))
+        var earlierAttempts = _database.Conflicts.GetValueOrDefault(name);
+        _database.Conflicts[name] = earlierAttempts + 1;
+        var returnsRows = statement.Verb == "values";
+        for (var i = 0; returnsRows && i < statement.IntArgument(2); i++)
+            BackendMessages.WriteDataRow(_connection, new string('x', statement.IntArgument(3)));
+        if (earlierAttempts < statement.IntArgument(1))
             return Fail(
-                isRows || statement.Argument(2).Length == 0 ? "40001" : statement.Argument(2),
+                returnsRows || statement.Argument(2).Length == 0 ? "40001" : statement.Argument(2),
                 "could not serialize access"
             );
-        return WriteComplete(isRows ? $"SELECT {statement.Number(2)}" : "UPDATE 1");
+        return WriteComplete(returnsRows ? $"SELECT {statement.IntArgument(2)}" : "UPDATE 1");
     }
 }

@@ -9,7 +9,7 @@ internal sealed partial class ScriptedBackend
 {
     private readonly Dictionary<string, string> _statements = [];
     private readonly Dictionary<string, string> _portals = [];
-    private bool _skipping;
+    private bool _isSkippingToSync;
 
     /// <summary>Names of the statements that are prepared, without the unnamed one.</summary>
     internal IEnumerable<string> Statements => _statements.Keys.Where(name => name.Length > 0);
@@ -21,20 +21,20 @@ internal sealed partial class ScriptedBackend
     {
         if (code == FrontendCode.Sync)
         {
-            _skipping = false;
+            _isSkippingToSync = false;
             WriteReady();
             return;
         }
 
-        if (_skipping)
+        if (_isSkippingToSync)
             return;
         if (code == FrontendCode.Execute)
-            _skipping = !await ExecutePortalAsync(body);
+            _isSkippingToSync = !await ExecutePortalAsync(body);
         else
-            _skipping = !Prepare(code, body);
+            _isSkippingToSync = !HandleNonExecuteMessage(code, body);
     }
 
-    private bool Prepare(FrontendCode code, byte[] body)
+    private bool HandleNonExecuteMessage(FrontendCode code, byte[] body)
     {
         switch (code)
         {
@@ -64,13 +64,13 @@ internal sealed partial class ScriptedBackend
         if (!ParseMessage.TryParse(body, out var parse))
             return Fail(SqlState.ProtocolViolation, "invalid message format");
         var (name, sql) = (Utf8(parse.Statement), Utf8(parse.Sql));
-        _database.Parses++;
+        _database.ParseCount++;
         if (name.Length == 0)
             _statements.Remove("");
         var statements = ScriptedStatement.Split(sql);
         if (statements is [{ Verb: "bad" }])
             return Fail(SqlState.SyntaxError, "syntax error at or near \"bad\"");
-        if (IsRejected(sql))
+        if (IsBlockedByFailedTransaction(sql))
             return FailAborted();
         if (_statements.ContainsKey(name))
             return Fail(SqlState.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
@@ -93,7 +93,7 @@ internal sealed partial class ScriptedBackend
             );
         }
 
-        if (IsRejected(sql))
+        if (IsBlockedByFailedTransaction(sql))
             return FailAborted();
         _portals[Utf8(bind.Portal)] = ScriptedStatement.SubstituteParameters(sql, bind);
         ServerMessages.WriteBindComplete(_connection);
@@ -115,16 +115,16 @@ internal sealed partial class ScriptedBackend
             return Fail("34000", $"portal \"{Utf8(describe.Name)}\" does not exist");
         }
 
-        var rows = ScriptedStatement.Split(sql) is [{ HasRows: true } statement] ? statement : null;
-        if (rows is not null && Status == TransactionStatus.Failed)
+        var rowStatement = ScriptedStatement.Split(sql) is [{ HasRows: true } statement] ? statement : null;
+        if (rowStatement is not null && Status == TransactionStatus.Failed)
             return FailAborted();
         if (describe.Kind == ObjectKind.Statement)
             ServerMessages.WriteParameterDescription(
                 _connection,
                 [.. Enumerable.Repeat(25, ScriptedStatement.CountParameters(sql))]
             );
-        if (rows is not null)
-            Describe(rows);
+        if (rowStatement is not null)
+            Describe(rowStatement);
         else
             ServerMessages.WriteNoData(_connection);
         return true;
@@ -143,7 +143,7 @@ internal sealed partial class ScriptedBackend
             );
     }
 
-    private bool IsRejected(string sql) =>
+    private bool IsBlockedByFailedTransaction(string sql) =>
         Status == TransactionStatus.Failed
         && ScriptedStatement.Split(sql) is [{ Verb: not ("rollback" or "commit") }, ..];
 
@@ -180,7 +180,7 @@ internal sealed partial class ScriptedBackend
         long bytes = 0;
         for (var messages = 0; ; )
         {
-            if (await NextAsync() is not var (code, body))
+            if (await ReadMessageAsync() is not var (code, body))
                 return false;
             switch (code)
             {

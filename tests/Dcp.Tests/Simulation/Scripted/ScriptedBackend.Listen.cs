@@ -10,14 +10,14 @@ namespace Dcp.Tests.Simulation.Scripted;
 internal sealed partial class ScriptedBackend
 {
     private readonly HashSet<string> _channels = [];
-    private readonly List<Action> _atCommit = [];
+    private readonly List<Action> _commitActions = [];
     private readonly Queue<ScriptedNotification> _pendingNotifications = new();
 
     /// <summary>Channels that the session listens to.</summary>
     internal IReadOnlyCollection<string> Channels => _channels;
 
     /// <summary>
-    /// Receives a committed notification. It is sent to the client when no transaction is open: at once, or at its end.
+    /// Receives a committed notification. It is sent to the client at once, or after the open transaction ends.
     /// </summary>
     internal void Notify(ScriptedNotification notification)
     {
@@ -30,7 +30,7 @@ internal sealed partial class ScriptedBackend
     {
         if (
             _pendingNotifications.Count == 0
-            || !_isWaiting
+            || !_isAwaitingMessage
             || Status != TransactionStatus.Idle
             || IsDisconnected
             || _database.IsStalled
@@ -85,13 +85,13 @@ internal sealed partial class ScriptedBackend
         if (Status == TransactionStatus.Idle)
             action();
         else
-            _atCommit.Add(action);
+            _commitActions.Add(action);
     }
 
     private void EndListenTransaction(bool commits)
     {
         if (commits)
-            _atCommit.ForEach(action => action());
-        _atCommit.Clear();
+            _commitActions.ForEach(action => action());
+        _commitActions.Clear();
     }
 }

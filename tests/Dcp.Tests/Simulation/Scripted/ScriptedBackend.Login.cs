@@ -38,12 +38,12 @@ internal sealed partial class ScriptedBackend
 
         if (GetRejection(packet) is { } rejection)
             return Reject(rejection);
-        FrontendLogin login = new(_database.Method, UserName, GetSecret(UserName), _database.Logins);
+        FrontendLogin login = new(_database.AuthMethod, UserName, GetSecret(UserName), _database.LoginOptions);
         var step = login.Begin(_connection);
         while (step == LoginStep.Continue)
         {
             _connection.Flush();
-            if (await NextAsync() is not var (code, body))
+            if (await ReadMessageAsync() is not var (code, body))
                 return false;
             step = login.Receive((byte)code, body, _connection);
         }
@@ -59,8 +59,8 @@ internal sealed partial class ScriptedBackend
 
     private ErrorFields? GetRejection(StartupPacket packet)
     {
-        if (_database.Rejection is not null)
-            return _database.Rejection;
+        if (_database.LoginError is not null)
+            return _database.LoginError;
         if (_database.Databases is { } databases && !databases.Contains(DatabaseName))
             return ErrorFields.Fatal(SqlState.InvalidCatalogName, $"database \"{DatabaseName}\" does not exist");
         foreach (var (name, value) in packet.Parameters)
@@ -85,7 +85,7 @@ internal sealed partial class ScriptedBackend
         BackendMessages.WriteAuthenticationOk(_connection);
         foreach (var (name, value) in _parameters.Reported.Concat(_database.ExtraParameters))
             BackendMessages.WriteParameterStatus(_connection, name, value);
-        BackendMessages.WriteBackendKeyData(_connection, ProcessId, Key);
+        BackendMessages.WriteBackendKeyData(_connection, ProcessId, CancelKey);
         if (_database.Behaviour == LoginBehaviour.Warning)
             BackendMessages.WriteNoticeResponse(_connection, ErrorFields.Create("WARNING", "01000", "password ends"));
         BackendMessages.WriteReadyForQuery(_connection, Status);
@@ -99,7 +99,7 @@ internal sealed partial class ScriptedBackend
         if (_database.CancelDelay > TimeSpan.Zero)
             await DelayAsync(_database.CancelDelay);
         _database.Cancel(packet.ProcessId, packet.CancelKey.Span);
-        if (_database.CancelHold > TimeSpan.Zero)
-            await DelayAsync(_database.CancelHold);
+        if (_database.CancelCloseDelay > TimeSpan.Zero)
+            await DelayAsync(_database.CancelCloseDelay);
     }
 }

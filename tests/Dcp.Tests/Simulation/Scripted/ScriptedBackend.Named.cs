@@ -2,10 +2,10 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
-/// <content>Prepared statements in SQL. Their names and the protocol's are the same.</content>
+/// <content>Prepared statements in SQL. They share one namespace with protocol-level statements.</content>
 internal sealed partial class ScriptedBackend
 {
-    /// <summary>Those that were prepared by SQL, with the text that did it.</summary>
+    /// <summary>The PREPARE text of each statement that was prepared in SQL, by name.</summary>
     private readonly Dictionary<string, string> _sqlPrepared = [];
 
     private bool PrepareBySql(ScriptedStatement statement)

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <content>The effect of each statement.</content>
 internal sealed partial class ScriptedBackend
 {
-    private readonly TransactionOwnerCheck _owner = new();
+    private readonly TransactionOwnerCheck _ownerCheck = new();
 
     private async Task QueryAsync(string sql)
     {
@@ -45,7 +45,7 @@ internal sealed partial class ScriptedBackend
 
     private async Task HangIfConfiguredAsync(string sql)
     {
-        while (!IsDisconnected && _database.HangOn is { } text && sql.Contains(text, StringComparison.Ordinal))
+        while (!IsDisconnected && _database.HangOnText is { } text && sql.Contains(text, StringComparison.Ordinal))
             await _signal.WaitAsync();
     }
 
@@ -59,12 +59,12 @@ internal sealed partial class ScriptedBackend
             BackendMessages.WriteReadyForQuery(_connection, Status);
     }
 
-    /// <summary>False: it failed.</summary>
+    /// <summary>Executes one statement. Returns false if it failed.</summary>
     private async Task<bool> ExecuteAsync(ScriptedStatement statement, bool describe)
     {
         _database.Executed.Add(string.Create(CultureInfo.InvariantCulture, $"{ProcessId} {statement.Text}"));
         if (_database.ChecksOwners)
-            _owner.Check(statement, Status);
+            _ownerCheck.Check(statement, Status);
         if (Status == TransactionStatus.Failed && statement.Verb is not ("rollback" or "commit"))
             return FailAborted();
         await HangIfConfiguredAsync(statement.Text);
@@ -87,12 +87,12 @@ internal sealed partial class ScriptedBackend
                 );
                 return WriteRow("noticed");
             case "rows":
-                return await StreamRowsAsync(statement.Number(0), statement.Number(1));
+                return await StreamRowsAsync(statement.IntArgument(0), statement.IntArgument(1));
             case "sleep":
-                return await SleepAsync(TimeSpan.FromMilliseconds(statement.Number(0)));
+                return await SleepAsync(TimeSpan.FromMilliseconds(statement.IntArgument(0)));
             case "rollback" when statement.Argument(0) == "TO":
                 return Fail("3B001", "savepoint does not exist");
-            case "commit" when Status == TransactionStatus.InTransaction && _database.FailsCommit():
+            case "commit" when Status == TransactionStatus.InTransaction && _database.ConsumeCommitFailure():
                 Status = TransactionStatus.Idle;
                 return Fail("40001", "could not serialize access");
             case "begin" or "commit" or "rollback":
@@ -112,9 +112,11 @@ internal sealed partial class ScriptedBackend
             case "execute":
                 return await ExecuteNamedAsync(statement, describe);
             case "copy" when statement.Argument(0) == "out":
-                return await CopyOutAsync(statement.Number(1), statement.Number(2));
+                return await CopyOutAsync(statement.IntArgument(1), statement.IntArgument(2));
             case "copy":
-                return await CopyInAsync(statement.Arguments is [_, "fail", ..] ? statement.Number(2) : int.MaxValue);
+                return await CopyInAsync(
+                    statement.Arguments is [_, "fail", ..] ? statement.IntArgument(2) : int.MaxValue
+                );
             case "update" or "values":
                 return ExecuteConflict(statement);
             case "fail":
@@ -182,13 +184,13 @@ internal sealed partial class ScriptedBackend
 
     private async Task<bool> SleepAsync(TimeSpan time)
     {
-        _running = true;
+        _isSleeping = true;
         _connection.Flush();
         await DelayAsync(time);
-        _running = false;
-        if (!_cancelled)
+        _isSleeping = false;
+        if (!_isCancelled)
             return !IsDisconnected && WriteRow("slept");
-        _cancelled = false;
+        _isCancelled = false;
         return Fail(SqlState.QueryCanceled, "canceling statement due to user request");
     }
 
@@ -197,7 +199,7 @@ internal sealed partial class ScriptedBackend
         if (verb == "begin")
         {
             if (Status == TransactionStatus.Idle)
-                _parameters.Begin();
+                _parameters.BeginTransaction();
             if (Status == TransactionStatus.Idle)
                 Status = TransactionStatus.InTransaction;
             return WriteComplete("BEGIN");
@@ -205,7 +207,7 @@ internal sealed partial class ScriptedBackend
 
         var commits = verb == "commit" && Status == TransactionStatus.InTransaction;
         if (Status != TransactionStatus.Idle)
-            ChangeParameters(parameters => parameters.End(commits));
+            ChangeParameters(parameters => parameters.EndTransaction(commits));
         Status = TransactionStatus.Idle;
         EndListenTransaction(commits);
         return WriteComplete(commits ? "COMMIT" : "ROLLBACK");
@@ -231,7 +233,7 @@ internal sealed partial class ScriptedBackend
                 return Fail(SqlState.FeatureNotSupported, "temporary tables are only supported experimentally");
             case "create":
                 return WriteComplete(statement.Argument(0) == "function" ? "CREATE FUNCTION" : "CREATE TABLE");
-            case "reset" when _parameters.ReadsHistory && (statement.IsAll || name == "transaction_read_only"):
+            case "reset" when _parameters.UsesFollowerReads && (statement.IsAll || name == "transaction_read_only"):
                 return Fail(SqlState.SyntaxError, "AS OF SYSTEM TIME specified with READ WRITE mode");
             case "reset":
                 ChangeParameters(parameters =>
@@ -244,20 +246,20 @@ internal sealed partial class ScriptedBackend
                 return WriteComplete("RESET");
         }
 
-        string? wrong = null;
+        string? errorSqlState = null;
         ChangeParameters(parameters =>
         {
             if (statement.Verb == "set" && statement.Argument(1) == "default")
                 parameters.Reset(name);
             else
-                wrong = parameters.Set(name, statement.Argument(1));
+                errorSqlState = parameters.Set(name, statement.Argument(1));
         });
-        if (wrong is not null)
-            return Fail(wrong, $"invalid value for parameter \"{name}\": \"{statement.Argument(1)}\"");
+        if (errorSqlState is not null)
+            return Fail(errorSqlState, $"invalid value for parameter \"{name}\": \"{statement.Argument(1)}\"");
         return statement.Verb == "set" ? WriteComplete("SET") : WriteRow(statement.Argument(1));
     }
 
-    /// <summary>Reports all parameters that have another value afterwards.</summary>
+    /// <summary>Applies a change, and sends ParameterStatus for each reported parameter that it changed.</summary>
     private void ChangeParameters(Action<ScriptedParameters> change)
     {
         var before = _parameters.Copy();

@@ -7,7 +7,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Scripted;
 
 /// <summary>
-/// One session of a <see cref="ScriptedDatabase"/>, from startup packet to end. On the reactor outside.
+/// One session of a <see cref="ScriptedDatabase"/>, from startup packet to end. Runs on the test reactor.
 /// </summary>
 internal sealed partial class ScriptedBackend : IDisposable
 {
@@ -18,9 +18,9 @@ internal sealed partial class ScriptedBackend : IDisposable
     private readonly Signal _signal;
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private ScriptedParameters _parameters;
-    private bool _running;
-    private bool _isWaiting;
-    private bool _cancelled;
+    private bool _isSleeping;
+    private bool _isAwaitingMessage;
+    private bool _isCancelled;
 
     internal ScriptedBackend(ScriptedDatabase database, Connection connection)
     {
@@ -28,13 +28,13 @@ internal sealed partial class ScriptedBackend : IDisposable
         _connection = connection;
         _signal = new Signal(connection.Reactor);
         _parameters = new ScriptedParameters(database.Defaults);
-        Key = RandomNumberGenerator.GetBytes(database.KeyLength);
+        CancelKey = RandomNumberGenerator.GetBytes(database.KeyLength);
         connection.Owner = _signal;
     }
 
     internal int ProcessId { get; private set; }
 
-    internal byte[] Key { get; }
+    internal byte[] CancelKey { get; }
 
     internal string UserName { get; private set; } = "";
 
@@ -53,14 +53,14 @@ internal sealed partial class ScriptedBackend : IDisposable
         {
             if (await LogInAsync())
             {
-                while (await NextAsync() is var (code, body) && await ServeAsync(code, body)) { }
+                while (await ReadMessageAsync() is var (code, body) && await ServeAsync(code, body)) { }
             }
         }
         finally
         {
             _database.OnBackendEnded(this);
-            // Not within a delivery: bytes that are being delivered count as unread, and closing would reset the
-            // connection.
+            // Deferred until after the receive callback: bytes being delivered count as unread, and closing would reset
+            // the connection.
             _connection.Reactor.Post(_connection.Close);
             Dispose();
         }
@@ -68,7 +68,9 @@ internal sealed partial class ScriptedBackend : IDisposable
 
     public void Dispose() => _assembler.Dispose();
 
-    /// <summary>Ends the session from outside: with an error, or at once. On any thread of the test's.</summary>
+    /// <summary>
+    /// Ends the session with the given error, or aborts it if that is null. Callable from any test thread.
+    /// </summary>
     internal void Kill(ErrorFields? shutdownError) => MemoryTransport.RunInContext(_connection.Reactor, () =>
         {
             if (shutdownError is null)
@@ -87,7 +89,7 @@ internal sealed partial class ScriptedBackend : IDisposable
     /// <summary>The server process has ended: it reads nothing more.</summary>
     internal bool HasStoppedReading { get; set; }
 
-    /// <summary>Tells the client something that it did not ask for.</summary>
+    /// <summary>Sends the client a message outside of any response.</summary>
     internal void SendUnsolicited(Action<Connection> write) => MemoryTransport.RunInContext(_connection.Reactor, () =>
         {
             write(_connection);
@@ -96,12 +98,12 @@ internal sealed partial class ScriptedBackend : IDisposable
 
     internal void Wake() => MemoryTransport.RunInContext(_connection.Reactor, _signal.Set);
 
-    /// <summary>A cancel request has come: it ends what runs, and is forgotten when nothing does.</summary>
+    /// <summary>Cancels the running statement. Does nothing if none is running.</summary>
     internal void Cancel()
     {
-        if (!_running)
+        if (!_isSleeping)
             return;
-        _cancelled = true;
+        _isCancelled = true;
         _signal.Set();
     }
 
@@ -119,12 +121,12 @@ internal sealed partial class ScriptedBackend : IDisposable
 
         switch (code)
         {
-            case FrontendCode.Query when _skipping:
+            case FrontendCode.Query when _isSkippingToSync:
                 break;
             case FrontendCode.Query:
                 if (!TryParseQuery(body, out var sql))
                 {
-                    EndByViolation();
+                    CloseWithProtocolViolation();
                     return false;
                 }
 
@@ -145,23 +147,23 @@ internal sealed partial class ScriptedBackend : IDisposable
         return !IsDisconnected;
     }
 
-    /// <summary>The next message, or null at the end.</summary>
-    private async Task<(FrontendCode Code, byte[] Body)?> NextAsync()
+    /// <summary>Reads the next message. Returns null after a disconnect.</summary>
+    private async Task<(FrontendCode Code, byte[] Body)?> ReadMessageAsync()
     {
         while (true)
         {
-            if (!_database.IsStalled && !HasStoppedReading && TryNext(out var code, out var body))
+            if (!_database.IsStalled && !HasStoppedReading && TryReadMessage(out var code, out var body))
                 return (code, body);
             if (IsDisconnected && (_database.IsStalled || HasStoppedReading || _connection.Input.IsEmpty))
                 return null;
-            _isWaiting = true;
+            _isAwaitingMessage = true;
             FlushNotifications();
             await _signal.WaitAsync();
-            _isWaiting = false;
+            _isAwaitingMessage = false;
         }
     }
 
-    private bool TryNext(out FrontendCode code, out byte[] body)
+    private bool TryReadMessage(out FrontendCode code, out byte[] body)
     {
         var result = _assembler.Next(_connection.Input, out var consumed, out var type, out var span);
         code = (FrontendCode)type;
@@ -170,11 +172,11 @@ internal sealed partial class ScriptedBackend : IDisposable
         if (result == AssembleResult.Message)
             _assembler.Reset();
         else if (result != AssembleResult.NeedMore)
-            EndByViolation();
+            CloseWithProtocolViolation();
         return result == AssembleResult.Message;
     }
 
-    private void EndByViolation()
+    private void CloseWithProtocolViolation()
     {
         BackendMessages.WriteErrorResponse(
             _connection,
@@ -183,7 +185,7 @@ internal sealed partial class ScriptedBackend : IDisposable
         _connection.Close();
     }
 
-    /// <summary>Lets time pass; ends early when cancelled or gone.</summary>
+    /// <summary>Waits for the given time, or until a cancel or a disconnect.</summary>
     private async Task DelayAsync(TimeSpan time)
     {
         var isDue = false;
@@ -192,7 +194,7 @@ internal sealed partial class ScriptedBackend : IDisposable
             isDue = true;
             _signal.Set();
         });
-        while (!isDue && !_cancelled && (!IsDisconnected || _database.IgnoresDisconnects))
+        while (!isDue && !_isCancelled && (!IsDisconnected || _database.IgnoresDisconnects))
             await _signal.WaitAsync();
         timer.Cancel();
     }

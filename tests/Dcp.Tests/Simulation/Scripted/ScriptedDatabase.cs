@@ -7,9 +7,9 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Tests.Simulation.Scripted;
 
 /// <summary>
-/// A scripted PostgreSQL, on the reactor outside of a memory transport. For a pooler it behaves like a real one, and a
+/// A scripted PostgreSQL, on the test reactor of a memory transport. For a pooler it behaves like a real one, and a
 /// test can make it slow, let it refuse connections, hang or die. <see cref="ScriptedStatement"/> describes its SQL.
-/// For the thread that drives the transport.
+/// Use it only on the thread that drives the transport.
 /// </summary>
 internal sealed class ScriptedDatabase
 {
@@ -27,19 +27,19 @@ internal sealed class ScriptedDatabase
         Start();
     }
 
-    internal LoginMethod Method { get; set; } = LoginMethod.Trust;
+    internal LoginMethod AuthMethod { get; set; } = LoginMethod.Trust;
 
     /// <summary>Secrets as pg_authid has them; a user that is not listed exists and has none.</summary>
     internal Dictionary<string, string> Secrets { get; } = [];
 
-    internal FrontendLoginOptions Logins { get; } = new() { Iterations = 16 };
+    internal FrontendLoginOptions LoginOptions { get; } = new() { Iterations = 16 };
 
     /// <summary>
     /// Clients send their own name (<c>begin NAME</c>), and no other client may use their transaction.
     /// </summary>
     internal bool ChecksOwners { get; set; } = true;
 
-    /// <summary>Names of databases; null has every one.</summary>
+    /// <summary>The databases that exist, or null to accept any name.</summary>
     internal string[]? Databases { get; set; }
 
     internal Dictionary<string, string> Defaults { get; } = ScriptedParameters.CreateDefaults();
@@ -62,7 +62,7 @@ internal sealed class ScriptedDatabase
     internal bool IgnoresNewConnections { get; set; }
 
     /// <summary>The error for every login.</summary>
-    internal ErrorFields? Rejection { get; set; }
+    internal ErrorFields? LoginError { get; set; }
 
     /// <summary>
     /// The database drains: a request outside of a transaction gets this error and the end of the connection, and is
@@ -71,7 +71,7 @@ internal sealed class ScriptedDatabase
     internal ErrorFields? DrainError { get; set; }
 
     /// <summary>Statements with this text are never answered; null: all are.</summary>
-    internal string? HangOn { get; set; }
+    internal string? HangOnText { get; set; }
 
     /// <summary>Time between the startup packet and the response.</summary>
     internal TimeSpan LoginDelay { get; set; }
@@ -79,16 +79,16 @@ internal sealed class ScriptedDatabase
     /// <summary>Time between a cancel request and its effect.</summary>
     internal TimeSpan CancelDelay { get; set; }
 
-    /// <summary>Time between the effect and the end of the cancel connection.</summary>
-    internal TimeSpan CancelHold { get; set; }
+    /// <summary>Time between a cancel's effect and the close of its connection.</summary>
+    internal TimeSpan CancelCloseDelay { get; set; }
 
     /// <summary>Number of attempts for each name that has conflicts.</summary>
     internal Dictionary<string, int> Conflicts { get; } = [];
 
-    /// <summary>So many commits are still to fail with 40001.</summary>
+    /// <summary>The number of upcoming commits that fail with 40001.</summary>
     internal int FailingCommits { get; set; }
 
-    internal bool FailsCommit() => FailingCommits > 0 && FailingCommits-- > 0;
+    internal bool ConsumeCommitFailure() => FailingCommits > 0 && FailingCommits-- > 0;
 
     /// <summary>The row that auth_query returns for a user; null: there is no such user.</summary>
     internal string[]? GetSecret(ScriptedStatement probe)
@@ -105,20 +105,20 @@ internal sealed class ScriptedDatabase
     /// <summary>Received data is not read.</summary>
     internal bool IsStalled { get; private set; }
 
-    /// <summary>Sessions that have sent a startup packet and are not over, in the order in which they came.</summary>
+    /// <summary>Open sessions that have sent a startup packet, oldest first.</summary>
     internal IReadOnlyList<ScriptedBackend> Backends => _backends;
 
-    /// <summary>The most sessions that there have been together.</summary>
+    /// <summary>The highest number of concurrent sessions so far.</summary>
     internal int PeakSessions { get; private set; }
 
     /// <summary>Startup packets so far.</summary>
     internal int LoginCount { get; private set; }
 
     /// <summary>Parse messages so far.</summary>
-    internal int Parses { get; set; }
+    internal int ParseCount { get; set; }
 
     /// <summary>Cancel requests so far.</summary>
-    internal int Cancels { get; private set; }
+    internal int CancelCount { get; private set; }
 
     /// <summary>Process ID and key of the last cancel request, in hexadecimal.</summary>
     internal (int ProcessId, string Key) LastCancel { get; private set; }
@@ -141,7 +141,7 @@ internal sealed class ScriptedDatabase
             .Select(line => line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..])
             .Where(text => text.StartsWith(verb, StringComparison.Ordinal));
 
-    /// <summary>From the next login on it is CockroachDB, and says so.</summary>
+    /// <summary>Acts as CockroachDB from the next login on.</summary>
     internal void BecomeCockroach()
     {
         foreach (var (name, value) in ScriptedParameters.CockroachDefaults)
@@ -160,8 +160,7 @@ internal sealed class ScriptedDatabase
     internal bool IsListening { get; private set; }
 
     /// <summary>
-    /// Is down: refuses connections, and those that there are end as <paramref name="shutdownError"/> says (null:
-    /// without a word).
+    /// Refuses new connections, and ends existing ones with <paramref name="shutdownError"/> (null aborts them).
     /// </summary>
     internal void Stop(ErrorFields? shutdownError = null)
     {
@@ -184,7 +183,7 @@ internal sealed class ScriptedDatabase
             backend.Wake();
     }
 
-    /// <summary>Throws what went wrong in the script itself.</summary>
+    /// <summary>Rethrows any exception of the scripted backends.</summary>
     internal void ThrowIfFaulted()
     {
         foreach (var task in _tasks)
@@ -205,14 +204,14 @@ internal sealed class ScriptedDatabase
     internal void OnBackendEnded(ScriptedBackend backend) => _backends.Remove(backend);
 
     /// <summary>
-    /// As the postmaster does: what runs on the session is cancelled; without a right key, nothing is.
+    /// Cancels the session's running statement if the key matches, as the postmaster does.
     /// </summary>
     internal void Cancel(int processId, ReadOnlySpan<byte> key)
     {
         LastCancel = (processId, Convert.ToHexString(key));
         foreach (var backend in _backends)
         {
-            if (backend.ProcessId == processId && key.SequenceEqual(backend.Key))
+            if (backend.ProcessId == processId && key.SequenceEqual(backend.CancelKey))
                 backend.Cancel();
         }
     }
@@ -233,5 +232,5 @@ internal sealed class ScriptedDatabase
         }
     }
 
-    internal void RecordCancel() => Cancels++;
+    internal void RecordCancel() => CancelCount++;
 }

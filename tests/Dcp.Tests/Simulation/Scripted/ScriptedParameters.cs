@@ -5,7 +5,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <summary>The settings of one scripted session: names without regard to case, some of them reported.</summary>
 internal sealed class ScriptedParameters
 {
-    private static readonly string[] s_reported =
+    private static readonly string[] s_reportedNames =
     [
         "server_version",
         "server_encoding",
@@ -22,7 +22,7 @@ internal sealed class ScriptedParameters
         "default_transaction_read_only",
     ];
 
-    /// <summary>CockroachDB tells more at a login than of changes.</summary>
+    /// <summary>CockroachDB reports these at login, but not when they change.</summary>
     private static readonly string[] s_cockroachLoginReports = ["crdb_version", "search_path"];
 
     private static readonly string[] s_cockroachChangeReports =
@@ -37,12 +37,12 @@ internal sealed class ScriptedParameters
     private const string FollowerReads = "default_transaction_use_follower_reads";
 
     private Dictionary<string, string> _values;
-    private Dictionary<string, string>? _atBegin;
+    private Dictionary<string, string>? _valuesAtBegin;
 
     /// <summary>Names of the settings that the session has set, even to their defaults.</summary>
-    private HashSet<string> _set = new(StringComparer.OrdinalIgnoreCase);
+    private HashSet<string> _changedNames = new(StringComparer.OrdinalIgnoreCase);
 
-    private HashSet<string>? _setAtBegin;
+    private HashSet<string>? _changedNamesAtBegin;
 
     /// <summary>Values that RESET restores.</summary>
     private readonly Dictionary<string, string> _defaults;
@@ -90,36 +90,38 @@ internal sealed class ScriptedParameters
     /// <summary>The session is one of CockroachDB.</summary>
     internal bool IsCockroach => _defaults.ContainsKey("crdb_version");
 
-    /// <summary>The session has made a temporary table, of which its end is the end.</summary>
+    /// <summary>Whether the session has created a temporary table, which lasts until the session ends.</summary>
     internal bool HasTemporaryTables { get; private set; }
 
-    /// <summary>The present transaction reads history, so it cannot be made one that writes.</summary>
-    internal bool ReadsHistory { get; private set; }
+    /// <summary>Whether the current transaction uses follower reads, and so cannot become read-write.</summary>
+    internal bool UsesFollowerReads { get; private set; }
 
-    internal static bool IsReported(string name) => s_reported.Contains(name, StringComparer.OrdinalIgnoreCase);
+    internal static bool IsReported(string name) => s_reportedNames.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Reported settings under their proper names; a database whose role is not set is one that is too old to report
-    /// it.
+    /// Reported settings under their proper names; leaving the role's settings unset simulates a version too old to
+    /// report them.
     /// </summary>
     internal IEnumerable<(string Name, string Value)> Reported =>
-        (IsCockroach ? s_reported.Concat(s_cockroachLoginReports) : s_reported)
+        (IsCockroach ? s_reportedNames.Concat(s_cockroachLoginReports) : s_reportedNames)
             .Where(_values.ContainsKey)
             .Select(name => (name, _values[name]));
 
-    /// <summary>Those of them of whose changes it tells.</summary>
+    /// <summary>The settings whose changes are reported.</summary>
     internal IEnumerable<(string Name, string Value)> ReportedOnChange =>
         IsCockroach ? Reported.Where(item => s_cockroachChangeReports.Contains(item.Name)) : Reported;
 
     /// <summary>Settings that the session has changed.</summary>
     internal IEnumerable<(string Name, string Value)> Changed =>
         from item in _values
-        where _set.Contains(item.Key)
+        where _changedNames.Contains(item.Key)
         select (item.Key, item.Value);
 
     internal bool TryGet(string name, [NotNullWhen(true)] out string? value) => _values.TryGetValue(name, out value);
 
-    /// <summary>An error's SQLSTATE, or null. A startup packet's value is what RESET goes back to.</summary>
+    /// <summary>
+    /// Sets a value, and returns an error's SQLSTATE or null. A startup value becomes the default for RESET.
+    /// </summary>
     internal string? Set(string name, string value, bool atStartup = false)
     {
         // SET TRANSACTION, whose modes end with the transaction, and the seed, which cannot be read.
@@ -133,7 +135,7 @@ internal sealed class ScriptedParameters
         if (atStartup)
             _defaults[name] = value;
         else
-            _set.Add(name);
+            _changedNames.Add(name);
         return null;
     }
 
@@ -143,23 +145,23 @@ internal sealed class ScriptedParameters
             _values[name] = value;
         else
             _values.Remove(name);
-        _set.Remove(name);
+        _changedNames.Remove(name);
     }
 
     internal void ResetAll()
     {
         _values = new(_defaults, StringComparer.OrdinalIgnoreCase);
-        _set = new(StringComparer.OrdinalIgnoreCase);
+        _changedNames = new(StringComparer.OrdinalIgnoreCase);
     }
 
-    /// <summary>A string of statements has come. Outside of a transaction it is one by itself.</summary>
+    /// <summary>Starts a Query message. Outside of a transaction block, it is an implicit transaction.</summary>
     internal void BeginQuery()
     {
-        if (_atBegin is null)
-            ReadsHistory = _values.GetValueOrDefault(FollowerReads) == "on";
+        if (_valuesAtBegin is null)
+            UsesFollowerReads = _values.GetValueOrDefault(FollowerReads) == "on";
     }
 
-    /// <summary>False: CockroachDB has none unless a setting allows them.</summary>
+    /// <summary>Returns false if temporary tables are disabled, as they are by default on CockroachDB.</summary>
     internal bool TryMakeTemporaryTable()
     {
         var isAllowed = _values.GetValueOrDefault("experimental_enable_temp_tables", "on") == "on";
@@ -167,23 +169,23 @@ internal sealed class ScriptedParameters
         return isAllowed;
     }
 
-    internal void Begin()
+    internal void BeginTransaction()
     {
-        _atBegin = new(_values, StringComparer.OrdinalIgnoreCase);
-        _setAtBegin = new(_set, StringComparer.OrdinalIgnoreCase);
+        _valuesAtBegin = new(_values, StringComparer.OrdinalIgnoreCase);
+        _changedNamesAtBegin = new(_changedNames, StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>Ends a transaction; a rollback also undoes its settings.</summary>
-    internal void End(bool committed)
+    internal void EndTransaction(bool committed)
     {
-        if (!committed && _atBegin is not null)
+        if (!committed && _valuesAtBegin is not null)
         {
-            _values = _atBegin;
-            _set = _setAtBegin!;
+            _values = _valuesAtBegin;
+            _changedNames = _changedNamesAtBegin!;
         }
 
-        _atBegin = null;
-        _setAtBegin = null;
+        _valuesAtBegin = null;
+        _changedNamesAtBegin = null;
     }
 
     internal Dictionary<string, string> Copy() => new(_values, StringComparer.OrdinalIgnoreCase);

@@ -4,10 +4,10 @@ using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
-/// <summary>Answers to the pooler's queries about a session between two clients.</summary>
+/// <summary>Responses to the pooler's internal queries, such as state probes and WAL polls.</summary>
 internal static class ScriptedProbes
 {
-    /// <summary>The rows of the response, or null: it is no such probe.</summary>
+    /// <summary>The rows of the response, or null if the statement is not a known probe.</summary>
     internal static IEnumerable<string[]>? GetRows(
         ScriptedStatement probe,
         ScriptedParameters parameters,
@@ -21,7 +21,7 @@ internal static class ScriptedProbes
         {
             "state" =>
             [
-                .. Settings(probe.Text, parameters).Select(item => new[] { "s", item.Name, item.Value }),
+                .. GetSettings(probe.Text, parameters).Select(item => new[] { "s", item.Name, item.Value }),
                 .. probe.Text.Contains("pg_listening_channels", StringComparison.Ordinal)
                     ? channels.Select(channel => new[] { "l", channel, "" })
                     : [],
@@ -36,19 +36,19 @@ internal static class ScriptedProbes
             ],
             "select"
                 when probe.Text is WalPosition.FullSql or WalPosition.PrimarySql or WalPosition.StandbySql
-                    && schema.Wal is { } log =>
+                    && schema.Wal is { } wal =>
             [
-                GetWalPositionRow(schema, log, isWhole: probe.Text == WalPosition.FullSql),
+                GetWalPositionRow(schema, wal, isFullPoll: probe.Text == WalPosition.FullSql),
             ],
-            "select" when probe.Text.Contains("txid_status", StringComparison.Ordinal) && schema.Wal is { } log =>
+            "select" when probe.Text.Contains("txid_status", StringComparison.Ordinal) && schema.Wal is { } wal =>
             [
-                [.. GetWalPositionRow(schema, log, isWhole: false), $"{log.CommitsHash ?? (long)log.Lsn}"],
+                [.. GetWalPositionRow(schema, wal, isFullPoll: false), $"{wal.CommitsHash ?? (long)wal.Lsn}"],
             ],
             "select"
                 when probe.Text.EndsWith("\"dcp.position\"", StringComparison.Ordinal)
-                    && schema.Wal is { InRecovery: false } log =>
+                    && schema.Wal is { InRecovery: false } wal =>
             [
-                [log.Text],
+                [wal.Text],
             ],
             "select" when probe.Text.Contains("follower_read_timestamp()", StringComparison.Ordinal) =>
             [
@@ -78,38 +78,40 @@ internal static class ScriptedProbes
         };
     }
 
-    /// <summary>Each byte of the log stands for one transaction, unless the log has a snapshot.</summary>
-    private static string[] GetWalPositionRow(ScriptedSchema schema, WalPosition log, bool isWhole)
+    /// <summary>Builds the row. Without an explicit snapshot, each WAL byte counts as one transaction.</summary>
+    private static string[] GetWalPositionRow(ScriptedSchema schema, WalPosition wal, bool isFullPoll)
     {
         schema.WalPollCount++;
         string[] row =
         [
-            log.InRecovery ? "t" : "f",
-            log.Text,
-            (log with { Lsn = log.FlushedLsn }).Text,
-            log.Snapshot is { Xmax: > 0 } given
+            wal.InRecovery ? "t" : "f",
+            wal.Text,
+            (wal with { Lsn = wal.FlushedLsn }).Text,
+            wal.Snapshot is { Xmax: > 0 } given
                 ? $"{given.Xmin}:{given.Xmax}:{(given.RunningCount > 0 ? given.Xmin : null)}"
-                : $"{log.Lsn}:{log.Lsn}:",
+                : $"{wal.Lsn}:{wal.Lsn}:",
         ];
-        return isWhole ? [.. row, $"{log.Timeline:x}", $"{log.SystemId}", "200ms", log.MayBeBlocked ? "t" : "f"] : row;
+        return isFullPoll
+            ? [.. row, $"{wal.Timeline:x}", $"{wal.SystemId}", "200ms", wal.MayBeBlocked ? "t" : "f"]
+            : row;
     }
 
     /// <summary>
-    /// Custom settings are in no list; a query only finds them by name. CockroachDB's list also has some settings that
-    /// were not changed.
+    /// Custom settings are not in pg_settings; a query only finds them by name. CockroachDB's list also has some
+    /// settings that were not changed.
     /// </summary>
-    private static IEnumerable<(string Name, string Value)> Settings(string probe, ScriptedParameters parameters)
+    private static IEnumerable<(string Name, string Value)> GetSettings(string probe, ScriptedParameters parameters)
     {
-        var lists = probe.Contains("pg_catalog.pg_settings", StringComparison.Ordinal);
+        var readsPgSettings = probe.Contains("pg_catalog.pg_settings", StringComparison.Ordinal);
         foreach (var (name, value) in parameters.Changed)
         {
-            if ((lists && !name.Contains('.', StringComparison.Ordinal)) || IsNamed(name))
+            if ((readsPgSettings && !name.Contains('.', StringComparison.Ordinal)) || IsNamed(name))
                 yield return (name, value);
         }
 
-        if (!parameters.IsCockroach || !lists)
+        if (!parameters.IsCockroach || !readsPgSettings)
             yield break;
-        if (parameters.ReadsHistory && !IsNamed("transaction_read_only"))
+        if (parameters.UsesFollowerReads && !IsNamed("transaction_read_only"))
             yield return ("transaction_read_only", "on");
         // The value is now written 0, and was 0s before; a pooler that handles this names both.
         if (!IsNamed("0s"))

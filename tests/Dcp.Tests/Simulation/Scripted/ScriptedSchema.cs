@@ -6,13 +6,15 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <summary>A scripted database's catalog of functions, views and tables that may change a session.</summary>
 internal sealed class ScriptedSchema
 {
-    /// <summary>Of a primary, as <see cref="HostInfo.TimelineSql"/> asks for it; 0: it does not tell.</summary>
+    /// <summary>
+    /// The primary's timeline, as returned for <see cref="HostInfo.TimelineSql"/>, or 0 if not reported.
+    /// </summary>
     internal uint Timeline { get; set; }
 
-    /// <summary>The host's position in the log of its cluster; null if it does not report one.</summary>
+    /// <summary>The host's WAL position; null if it does not report one.</summary>
     internal WalPosition? Wal { get; set; }
 
-    /// <summary>The number of answers with that position.</summary>
+    /// <summary>The number of WAL polls answered.</summary>
     internal int WalPollCount { get; set; }
 
     /// <summary>The addresses of a CockroachDB cluster's nodes.</summary>
@@ -21,7 +23,7 @@ internal sealed class ScriptedSchema
     /// <summary>Number of <c>tick</c> queries.</summary>
     internal int TickCount { get; set; }
 
-    /// <summary>Duration of the response to the pooler's query.</summary>
+    /// <summary>The time that each of the pooler's catalog queries takes.</summary>
     internal TimeSpan LoadDuration { get; set; }
 
     private ScriptedFunction[] _functions = [];
@@ -42,9 +44,9 @@ internal sealed class ScriptedSchema
     internal int LoadCount { get; private set; }
 
     /// <summary>The number of transactions that have written something else than the catalog.</summary>
-    internal int Writes { get; set; }
+    internal int WriteCount { get; set; }
 
-    private string Snapshot => $"{_version + Writes}";
+    private string Snapshot => $"{_version + WriteCount}";
 
     /// <summary>The rows that answer one of <see cref="CatalogQueries"/>; null for other texts.</summary>
     internal IEnumerable<string?[]>? GetRows(string sql)
@@ -111,7 +113,7 @@ internal sealed class ScriptedSchema
 
 /// <summary>A volatile function.</summary>
 /// <param name="Source">Its text in PL/pgSQL; null for a function in C.</param>
-/// <param name="TakesRow">Its name is enough to call it.</param>
+/// <param name="TakesRow">Takes a row type, so it can be called like a column, without parentheses.</param>
 internal sealed record ScriptedFunction(
     string Name,
     string? Source = null,

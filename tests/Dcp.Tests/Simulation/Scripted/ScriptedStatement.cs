@@ -15,17 +15,16 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <list type="bullet">
 /// <item><c>echo TOKEN</c>, <c>pid</c>, <c>notice TEXT</c>: one row</item>
 /// <item><c>secret USER</c>: the user's name and secret, or no row; <c>secret of USER</c>: the secret alone</item>
-/// <item><c>tick</c>: how often that was asked</item>
+/// <item><c>tick</c>: a counter that grows with each call</item>
 /// <item><c>notes</c>: how many notifications there have been</item>
 /// <item><c>rows N SIZE</c>: N rows of that size</item>
 /// <item><c>sleep MS</c>: takes that long, unless it is cancelled</item>
 /// <item><c>copy in</c>, <c>copy in fail N</c> (an error after N messages of data), <c>copy out N SIZE</c></item>
-/// <item><c>fail SQLSTATE</c>: an error; <c>die</c>: FATAL 57P01 and the end; <c>crash</c>, <c>crash half</c>: the end
-/// in silence, or within a message</item>
-/// <item><c>update NAME N [SQLSTATE]</c>: fails N times for that name, with 40001 unless told, and succeeds then;
-/// <c>values NAME N ROWS SIZE</c>: the same after so many rows</item>
+/// <item><c>fail SQLSTATE</c>: an error; <c>die</c>: FATAL 57P01, then a close; <c>crash</c>, <c>crash half</c>: a
+/// disconnect without an error, or in mid-message</item> <item><c>update NAME N [SQLSTATE]</c>: fails N times for that
+/// name, with 40001 by default, then succeeds; <c>values NAME N ROWS SIZE</c>: the same, after sending ROWS rows</item>
 /// <item><c>bad</c>: cannot be parsed</item>
-/// <item><c>nonsense</c>: a reply that answers nothing</item>
+/// <item><c>nonsense</c>: a reply that matches no request</item>
 /// </list>
 /// </summary>
 internal sealed partial record ScriptedStatement(string Text, string Verb, string[] Arguments)
@@ -67,23 +66,23 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         return count;
     }
 
-    /// <summary>The text with the values of a Bind, which the pooler's own statements need in quotes.</summary>
+    /// <summary>Inserts the values of a Bind into the text, quoted for the pooler's set_config statements.</summary>
     internal static string SubstituteParameters(string sql, in BindMessage bind)
     {
-        var (number, quotes) = (1, sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal));
+        var (number, needsQuotes) = (1, sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal));
         foreach (var parameter in bind.Parameters)
         {
             var value = Encoding.UTF8.GetString(parameter.Bytes);
-            sql = sql.Replace($"${number++}", quotes ? Quote.Literal(value) : value, StringComparison.Ordinal);
+            sql = sql.Replace($"${number++}", needsQuotes ? Quote.Literal(value) : value, StringComparison.Ordinal);
         }
 
         return sql;
     }
 
-    /// <summary>An argument, or nothing where there is none.</summary>
+    /// <summary>The argument at this index, or an empty string if there is none.</summary>
     internal string Argument(int index) => index < Arguments.Length ? Arguments[index] : "";
 
-    internal int Number(int index) =>
+    internal int IntArgument(int index) =>
         int.TryParse(Argument(index), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? Math.Min(number, 10_000_000)
             : 0;
@@ -93,12 +92,12 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     {
         List<ScriptedStatement> statements = [];
         var start = 0;
-        var quoted = false;
+        var isInQuotes = false;
         for (var i = 0; i <= sql.Length; i++)
         {
             if (i < sql.Length && sql[i] == '\'')
-                quoted = !quoted;
-            if (i < sql.Length && (quoted || sql[i] != ';'))
+                isInQuotes = !isInQuotes;
+            if (i < sql.Length && (isInQuotes || sql[i] != ';'))
                 continue;
             var text = CommentRegex().Replace(sql[start..i], "").Trim();
             if (text.Length > 0)
@@ -112,13 +111,13 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     private static ScriptedStatement Parse(string text)
     {
         if (SetConfigRegex().Match(text) is { Success: true } match)
-            return new(text, "set_config", [Literal(match, 1), Literal(match, 3)])
+            return new(text, "set_config", [UnescapeLiteral(match, 1), UnescapeLiteral(match, 3)])
             {
                 Column = match.Groups[5].Success ? match.Groups[5].Value : "value",
             };
         if (SetRegex().Match(text) is { Success: true } set)
             return new(text, "set", [set.Groups[1].Value, set.Groups[2].Value]);
-        if (StateRegex().IsMatch(text))
+        if (StateProbeRegex().IsMatch(text))
             return new(text, "state", []);
         if (NotifyRegex().Match(text) is { Success: true } notify)
             return new(text, "notify", [notify.Groups[1].Value, notify.Groups[2].Value]);
@@ -126,7 +125,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         return new(text, words[0].ToLowerInvariant(), [.. words.Skip(1).Select(word => word.Trim('"'))]);
     }
 
-    private static string Literal(Match match, int group)
+    private static string UnescapeLiteral(Match match, int group)
     {
         var text = match.Groups[group + 1].Value.Replace("''", "'", StringComparison.Ordinal);
         return match.Groups[group].Length == 0 ? text : text.Replace(@"\\", @"\", StringComparison.Ordinal);
@@ -140,7 +139,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
 
     /// <summary>The pooler's query for a session's remaining state.</summary>
     [GeneratedRegex(@"^SELECT '[spltac]'")]
-    private static partial Regex StateRegex();
+    private static partial Regex StateProbeRegex();
 
     [GeneratedRegex(@"/\*.*?\*/")]
     private static partial Regex CommentRegex();

@@ -7,21 +7,21 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// </summary>
 internal sealed class TransactionOwnerCheck
 {
-    private string? _name;
+    private string? _ownerName;
 
     internal void Check(ScriptedStatement statement, TransactionStatus status)
     {
         if (statement.Verb == "begin")
-            _name = statement.Arguments is [not "ISOLATION" and var name, ..] ? name : null;
+            _ownerName = statement.Arguments is [not "ISOLATION" and var name, ..] ? name : null;
         if (
             status == TransactionStatus.Idle
-            || _name is null
-            // dcp's own, after the client has disconnected. Clients send their name.
+            || _ownerName is null
+            // A bare ROLLBACK comes from dcp after a disconnect; clients add their name.
             || statement.Text == "ROLLBACK"
             || statement.Verb is not ("begin" or "commit" or "rollback" or "echo")
         )
             return;
         var sender = statement.Argument(0).Split('-')[0];
-        Assert.True(sender == _name, $"{sender} is in a transaction of {_name}");
+        Assert.True(sender == _ownerName, $"{sender} is in a transaction of {_ownerName}");
     }
 }

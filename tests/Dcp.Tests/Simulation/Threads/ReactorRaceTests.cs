@@ -9,7 +9,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Threads;
 
 /// <summary>
-/// Two event loops meet over one client or server, in an order that threads bring about once in thousands of times.
+/// Races between two reactors over one client or server, in orders that real threads produce only rarely.
 /// </summary>
 public sealed class ReactorRaceTests
 {
@@ -18,14 +18,14 @@ public sealed class ReactorRaceTests
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
-        var (session, other, server) = AcquireServer(world, client);
+        var (session, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo never");
         client.SendQuery("echo afterwards");
         world.Run();
-        MemoryTransport.RunInContext(other, () => server.Pool.Return(server));
+        MemoryTransport.RunInContext(otherReactor, () => server.Pool.Return(server));
         MemoryTransport.RunInContext(session.Reactor, () => Assert.False(session.Pool!.TryCancelWait(session.Waiter)));
         _ = CancelRequest.CancelAsync(session.Host, session);
-        Turn(session.Reactor);
+        RunTurn(session.Reactor);
         world.Run();
 
         Assert.Equal("57014", client.ReadResponse().SqlState);
@@ -42,7 +42,7 @@ public sealed class ReactorRaceTests
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
-        var (session, other, server) = AcquireServer(world, client);
+        var (session, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo never");
         if (isNextSent)
             client.SendQuery("echo afterwards");
@@ -60,33 +60,33 @@ public sealed class ReactorRaceTests
         world.Run();
         Assert.False(client.IsClosed);
 
-        MemoryTransport.RunInContext(other, () => server.Pool.Return(server));
+        MemoryTransport.RunInContext(otherReactor, () => server.Pool.Return(server));
         world.Run();
         Assert.Equal("afterwards", client.ReadResponse().Row);
         world.AssertClean();
     }
 
     /// <summary>
-    /// A host is given up, and its connections are cut, while one of them is between two event loops. It is cut once,
-    /// on its arrival.
+    /// A host's connections are aborted while one is moving between reactors. That connection is aborted once, on
+    /// arrival.
     /// </summary>
     [Fact]
     public async Task A_server_that_is_closed_during_its_handoff_frees_its_slot()
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
-        var (_, other, server) = AcquireServer(world, client);
+        var (_, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo answer");
         world.Run();
-        MemoryTransport.RunInContext(other, () => server.Pool.Return(server));
-        for (var turn = 0; IsOnReactor(other, server); turn++)
+        MemoryTransport.RunInContext(otherReactor, () => server.Pool.Return(server));
+        for (var turn = 0; IsOnReactor(otherReactor, server); turn++)
         {
             Assert.InRange(turn, 0, 10);
-            Turn(other);
+            RunTurn(otherReactor);
         }
 
         server.Pool.DrainTarget(server.TargetState!, CloseReason.HostDown, abort: true);
-        Turn(other);
+        RunTurn(otherReactor);
         world.Run();
 
         Assert.False(server.IsUsable);
@@ -97,16 +97,16 @@ public sealed class ReactorRaceTests
 
     /// <summary>Clients that listened on this server get their notifications from another connection.</summary>
     [Fact]
-    public async Task A_notification_that_comes_on_the_way_to_a_client_does_not_cost_the_server()
+    public async Task A_notification_during_a_handoff_does_not_close_the_server()
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
-        var (_, other, server) = AcquireServer(world, client);
+        var (_, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo answer");
         world.Run();
-        MemoryTransport.RunInContext(other, () =>
+        MemoryTransport.RunInContext(otherReactor, () =>
         {
-            server.OnListening(ChannelSet.From(["news"]));
+            server.OnChannelsChanged(ChannelSet.From(["news"]));
             server.Pool.Return(server);
             server.Connection!.PrependInput(
                 MessageBytes.From(output => ServerMessages.WriteNotificationResponse(output, 1, "news", "one"))
@@ -144,10 +144,10 @@ public sealed class ReactorRaceTests
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
-        var (_, other, server) = AcquireServer(world, client);
+        var (_, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo answer");
         Task<ErrorFields?>? pendingQuery = null;
-        MemoryTransport.RunInContext(other, () =>
+        MemoryTransport.RunInContext(otherReactor, () =>
         {
             server.OnNotification = _ => throw new InvalidOperationException("a bug");
             server.Connection!.PrependInput(
@@ -168,15 +168,15 @@ public sealed class ReactorRaceTests
     private static World StartWithOneServer() =>
         World.Start(new WorldOptions { Reactors = 2, Settings = "default_pool_size = 1" });
 
-    /// <summary>Takes the pool's only server to the event loop on which the client does not live.</summary>
+    /// <summary>Acquires the pool's only server on the reactor that does not own the client.</summary>
     private static (ClientSession Session, Reactor Other, ServerConnection Server) AcquireServer(
         World world,
         SimClient client
     )
     {
         var session = GetSession(world, client);
-        var other = world.Network.Reactors.Single(reactor => reactor != session.Reactor);
-        return (session, other, Rent(world, session.Pool!, other));
+        var otherReactor = world.Network.Reactors.Single(reactor => reactor != session.Reactor);
+        return (session, otherReactor, Rent(world, session.Pool!, otherReactor));
     }
 
     private static ClientSession GetSession(World world, SimClient client) =>
@@ -191,7 +191,7 @@ public sealed class ReactorRaceTests
         return server ?? waiter.Server!;
     }
 
-    private static void Turn(Reactor reactor) => ((MemoryReactor)reactor).RunTurn();
+    private static void RunTurn(Reactor reactor) => ((MemoryReactor)reactor).RunTurn();
 
     private static bool IsOnReactor(Reactor reactor, ServerConnection server)
     {

@@ -2,7 +2,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Threads;
 
-/// <summary>One client of a <see cref="StressRun"/>. On the reactor outside.</summary>
+/// <summary>One client of a <see cref="StressRun"/>. Runs on the test reactor.</summary>
 internal sealed class StressClient(World world, int number, int seed, StressCounts counts, Func<bool> isFinished)
 {
     /// <summary>Time after which a missing answer counts as lost: every limit of the pooler is far shorter.</summary>
@@ -43,7 +43,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
         {
             if (!await QueryAsync())
             {
-                counts.Dropped++;
+                counts.DroppedConnections++;
                 return;
             }
         }
@@ -54,7 +54,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
             _client.Terminate();
     }
 
-    /// <summary>False: this connection is over.</summary>
+    /// <summary>Runs one query. Returns false if the connection has ended.</summary>
     private async Task<bool> QueryAsync()
     {
         var token = $"{number}-{++_tokenCount}";
@@ -66,7 +66,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
                 await CancelAsync();
                 break;
             case 4 when _random.Next(10) == 0:
-                // Gone, while it waits or while its query runs.
+                // Disconnect while waiting for a server or while the query runs.
                 _client.Abort();
                 return false;
         }
@@ -79,7 +79,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
 
         counts.Responses++;
         if (response.SqlState == SqlState.QueryCanceled)
-            counts.Cancelled++;
+            counts.CancelledQueries++;
         else if (response.Error is null)
             Assert.Equal(isSlow ? "slept" : token, response.Row);
         return true;
@@ -92,7 +92,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
             await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(3)));
         if (await world.ConnectAsync() is not { } canceller)
             return;
-        counts.Cancels++;
+        counts.CancelRequests++;
         canceller.Send(output =>
             FrontendMessages.WriteCancelRequest(output, _client.ProcessId, _client.CancelKey.Span)
         );

@@ -17,9 +17,9 @@ public sealed class StressTests(ITestOutputHelper output)
     public Task No_client_is_lost_between_event_loops_in_a_long_run() =>
         RunAsync(Environment.TickCount, TimeSpan.FromSeconds(RandomTests.ReadIntVariable("DCP_STRESS_SECONDS", 60)));
 
-    private async Task RunAsync(int seed, TimeSpan length)
+    private async Task RunAsync(int seed, TimeSpan duration)
     {
-        StressRun run = new(seed, length);
+        StressRun run = new(seed, duration);
         var failure = await Record.ExceptionAsync(run.RunAsync);
         Assert.True(failure is null, $"{run.Trace}: {failure}");
         output.WriteLine(run.Trace);

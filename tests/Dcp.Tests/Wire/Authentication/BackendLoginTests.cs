@@ -8,12 +8,12 @@ namespace Dcp.Tests.Wire.Authentication;
 
 public sealed class BackendLoginTests
 {
-    private static readonly ServerCredentials s_plain = ServerCredentials.FromPassword("anna", "geheim");
+    private static readonly ServerCredentials s_plainCredentials = ServerCredentials.FromPassword("anna", "geheim");
 
     [Fact]
     public void A_login_collects_the_parameters_of_the_server()
     {
-        BackendLogin login = new(s_plain, version: StartupCode.Protocol32);
+        BackendLogin login = new(s_plainCredentials, version: StartupCode.Protocol32);
         Receive(login, output =>
             BackendMessages.WriteNegotiateProtocolVersion(output, StartupCode.Protocol30, "_pq_.x")
         );
@@ -42,12 +42,12 @@ public sealed class BackendLoginTests
     public void Clear_text_and_md5_are_answered()
     {
         ArrayBufferWriter<byte> output = new();
-        Assert.Equal(LoginStep.Continue, new BackendLogin(s_plain).Receive((byte)'R', [0, 0, 0, 3], output));
+        Assert.Equal(LoginStep.Continue, new BackendLogin(s_plainCredentials).Receive((byte)'R', [0, 0, 0, 3], output));
         Assert.Equal("p\0\0\0\u000bgeheim\0"u8, output.WrittenSpan);
         foreach (
             var credentials in new[]
             {
-                s_plain,
+                s_plainCredentials,
                 new ServerCredentials("anna", UserSecret.Parse(Md5Password.Hash("anna", "geheim"))),
             }
         )
@@ -100,7 +100,7 @@ public sealed class BackendLoginTests
     [Fact]
     public void The_server_s_error_is_kept_with_all_its_fields()
     {
-        BackendLogin login = new(s_plain);
+        BackendLogin login = new(s_plainCredentials);
         Receive(
             login,
             output =>
@@ -136,7 +136,7 @@ public sealed class BackendLoginTests
     )]
     public void Unexpected_messages_end_the_login(string name, string type, string body, string expected)
     {
-        BackendLogin login = new(s_plain);
+        BackendLogin login = new(s_plainCredentials);
         Assert.Equal(
             LoginStep.Failed,
             login.Receive((byte)type[0], System.Text.Encoding.Latin1.GetBytes(body), new ArrayBufferWriter<byte>())
@@ -148,7 +148,7 @@ public sealed class BackendLoginTests
     [Fact]
     public void A_server_that_skips_its_own_proof_is_rejected()
     {
-        BackendLogin login = new(s_plain);
+        BackendLogin login = new(s_plainCredentials);
         Receive(login, output => BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256));
         Receive(login, BackendMessages.WriteAuthenticationOk, LoginStep.Failed);
         Assert.Equal("server login failed: authentication ended out of order", login.Failure!.Message);
@@ -157,7 +157,7 @@ public sealed class BackendLoginTests
     [Fact]
     public void A_password_is_sent_once()
     {
-        BackendLogin login = new(s_plain);
+        BackendLogin login = new(s_plainCredentials);
         Receive(login, BackendMessages.WriteAuthenticationCleartextPassword);
         Receive(login, output => BackendMessages.WriteAuthenticationMd5Password(output, "abcd"u8), LoginStep.Failed);
     }
@@ -173,7 +173,7 @@ public sealed class BackendLoginTests
             .Sample(
                 messages =>
                 {
-                    BackendLogin login = new(s_plain);
+                    BackendLogin login = new(s_plainCredentials);
                     var step = LoginStep.Continue;
                     foreach (var (type, body) in messages)
                     {

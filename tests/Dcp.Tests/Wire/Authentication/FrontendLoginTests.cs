@@ -21,16 +21,16 @@ public sealed class FrontendLoginTests
     public void Each_method_works_with_the_secrets_that_support_it(LoginMethod method, string kind)
     {
         // Only SCRAM cannot work from an md5 hash.
-        var possible = method != LoginMethod.ScramSha256 || kind != "md5";
-        FrontendLogin login = new(method, User, Secret(kind), LoginHarness.Options);
+        var canSucceed = method != LoginMethod.ScramSha256 || kind != "md5";
+        FrontendLogin login = new(method, User, CreateSecret(kind), LoginHarness.Options);
         BackendLogin client = new(ServerCredentials.FromPassword(User, Password));
         var (clientStep, serverStep) = LoginHarness.Run(login, client);
-        Assert.Equal(possible ? LoginStep.Done : LoginStep.Failed, serverStep);
+        Assert.Equal(canSucceed ? LoginStep.Done : LoginStep.Failed, serverStep);
         Assert.Equal(serverStep, clientStep);
-        Assert.Equal(possible && kind == "scram", login.Keys is not null);
+        Assert.Equal(canSucceed && kind == "scram", login.Keys is not null);
         Assert.Equal(method == LoginMethod.Md5 && kind == "scram" ? LoginMethod.ScramSha256 : method, login.Method);
 
-        FrontendLogin rejected = new(method, User, Secret(kind), LoginHarness.Options);
+        FrontendLogin rejected = new(method, User, CreateSecret(kind), LoginHarness.Options);
         Assert.Equal(
             (LoginStep.Failed, LoginStep.Failed),
             LoginHarness.Run(rejected, new(ServerCredentials.FromPassword(User, "wrong")))
@@ -43,7 +43,7 @@ public sealed class FrontendLoginTests
     [Fact]
     public void The_log_reports_that_SCRAM_cannot_use_an_md5_hash()
     {
-        FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("md5"), LoginHarness.Options);
+        FrontendLogin login = new(LoginMethod.ScramSha256, User, CreateSecret("md5"), LoginHarness.Options);
         LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password)));
 
         Assert.Contains("MD5 hash, which SCRAM cannot use", login.Failure!.Reason, StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class FrontendLoginTests
     [InlineData(LoginMethod.ScramSha256, "SASL authentication failed")]
     public void Users_without_password_and_unknown_ones_fail_as_a_wrong_password(LoginMethod method, string message)
     {
-        foreach (var secret in new[] { UserSecret.UnknownUser, UserSecret.NoPassword, Secret("plain") })
+        foreach (var secret in new[] { UserSecret.UnknownUser, UserSecret.NoPassword, CreateSecret("plain") })
         {
             FrontendLogin login = new(method, User, secret, LoginHarness.Options);
             BackendLogin client = new(ServerCredentials.FromPassword(User, "wrong"));
@@ -94,12 +94,15 @@ public sealed class FrontendLoginTests
     [Fact]
     public void Keys_of_a_scram_login_log_in_to_the_server_with_the_same_secret()
     {
-        FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("scram"), LoginHarness.Options);
+        FrontendLogin login = new(LoginMethod.ScramSha256, User, CreateSecret("scram"), LoginHarness.Options);
         LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password)));
-        BackendLogin serverLogin = new(new ServerCredentials(User, Secret("scram"), login.Keys));
+        BackendLogin serverLogin = new(new ServerCredentials(User, CreateSecret("scram"), login.Keys));
         Assert.Equal(
             (LoginStep.Done, LoginStep.Done),
-            LoginHarness.Run(new(LoginMethod.ScramSha256, User, Secret("scram"), LoginHarness.Options), serverLogin)
+            LoginHarness.Run(
+                new(LoginMethod.ScramSha256, User, CreateSecret("scram"), LoginHarness.Options),
+                serverLogin
+            )
         );
     }
 
@@ -110,7 +113,7 @@ public sealed class FrontendLoginTests
         ScramKeyCache clientCache = new();
         for (var i = 0; i < 3; i++)
         {
-            FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("plain"), options);
+            FrontendLogin login = new(LoginMethod.ScramSha256, User, CreateSecret("plain"), options);
             Assert.Equal(
                 (LoginStep.Done, LoginStep.Done),
                 LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password), clientCache))
@@ -124,17 +127,17 @@ public sealed class FrontendLoginTests
     public void A_login_reports_in_advance_whether_it_will_derive_keys()
     {
         FrontendLoginOptions options = new() { Iterations = 10 };
-        FrontendLogin first = new(LoginMethod.ScramSha256, User, Secret("plain"), options);
+        FrontendLogin first = new(LoginMethod.ScramSha256, User, CreateSecret("plain"), options);
         first.Begin(new ArrayBufferWriter<byte>());
-        Assert.True(first.WillDerive);
+        Assert.True(first.WillDeriveKeys);
         LoginHarness.Run(
-            new(LoginMethod.ScramSha256, User, Secret("plain"), options),
+            new(LoginMethod.ScramSha256, User, CreateSecret("plain"), options),
             new(ServerCredentials.FromPassword(User, Password))
         );
-        Assert.False(first.WillDerive);
-        FrontendLogin md5 = new(LoginMethod.Md5, User, Secret("md5"), options);
+        Assert.False(first.WillDeriveKeys);
+        FrontendLogin md5 = new(LoginMethod.Md5, User, CreateSecret("md5"), options);
         md5.Begin(new ArrayBufferWriter<byte>());
-        Assert.False(md5.WillDerive);
+        Assert.False(md5.WillDeriveKeys);
     }
 
     [Fact]
@@ -144,7 +147,7 @@ public sealed class FrontendLoginTests
         FrontendLogin login = new(
             LoginMethod.ScramSha256,
             User,
-            Secret("scram"),
+            CreateSecret("scram"),
             LoginHarness.Options,
             ChannelBinding.TlsServerEndPoint(hash)
         );
@@ -161,9 +164,9 @@ public sealed class FrontendLoginTests
         );
         Assert.Equal(
             (LoginStep.Done, LoginStep.Done),
-            LoginHarness.Run(new(LoginMethod.ScramSha256, User, Secret("scram"), LoginHarness.Options), unbound)
+            LoginHarness.Run(new(LoginMethod.ScramSha256, User, CreateSecret("scram"), LoginHarness.Options), unbound)
         );
-        BackendLogin elsewhere = new(
+        BackendLogin otherCertificateClient = new(
             ServerCredentials.FromPassword(User, Password),
             null,
             ChannelBinding.TlsServerEndPoint([1])
@@ -175,11 +178,11 @@ public sealed class FrontendLoginTests
                     new(
                         LoginMethod.ScramSha256,
                         User,
-                        Secret("scram"),
+                        CreateSecret("scram"),
                         LoginHarness.Options,
                         ChannelBinding.TlsServerEndPoint(hash)
                     ),
-                    elsewhere
+                    otherCertificateClient
                 )
                 .Server
         );
@@ -201,7 +204,7 @@ public sealed class FrontendLoginTests
             }
         )
         {
-            FrontendLogin login = new(method, User, Secret("plain"), LoginHarness.Options);
+            FrontendLogin login = new(method, User, CreateSecret("plain"), LoginHarness.Options);
             login.Begin(new ArrayBufferWriter<byte>());
             ArrayBufferWriter<byte> output = new();
             Assert.Equal(LoginStep.Failed, login.Receive((byte)type, Encoding.Latin1.GetBytes(body), output));
@@ -210,7 +213,7 @@ public sealed class FrontendLoginTests
         }
     }
 
-    private static UserSecret Secret(string kind) =>
+    private static UserSecret CreateSecret(string kind) =>
         UserSecret.Parse(
             kind switch
             {

@@ -14,7 +14,7 @@ internal static class LoginHarness
         ArrayBufferWriter<byte> toClient = new();
         var serverStep = server.Begin(toClient);
         var clientStep = LoginStep.Continue;
-        // A login takes two rounds at the most; more would be an endless one.
+        // A login needs only a few rounds; the limit stops an endless one.
         for (var round = 0; round < 5 && clientStep == LoginStep.Continue; round++)
         {
             if (serverStep == LoginStep.Done)
@@ -25,19 +25,19 @@ internal static class LoginHarness
                     ErrorFields.Fatal(server.Failure!.SqlState, server.Failure.Message)
                 );
             ArrayBufferWriter<byte> toServer = new();
-            foreach (var (type, body) in Messages(toClient))
+            foreach (var (type, body) in SplitMessages(toClient))
             {
                 if (clientStep == LoginStep.Continue)
                     clientStep = client.Receive(type, body, toServer);
             }
             toClient = new();
-            foreach (var (type, body) in Messages(toServer))
+            foreach (var (type, body) in SplitMessages(toServer))
                 serverStep = server.Receive(type, body, toClient);
         }
         return (clientStep, serverStep);
     }
 
-    public static List<(byte Type, byte[] Body)> Messages(ArrayBufferWriter<byte> output)
+    public static List<(byte Type, byte[] Body)> SplitMessages(ArrayBufferWriter<byte> output)
     {
         List<(byte Type, byte[] Body)> list = [];
         MessageScanner scanner = new(MessageScanner.MaxMessageLength);

@@ -56,12 +56,17 @@ public sealed class SaslPrepTests
             Digest(Enumerable.Range(0, 0x110000).Where(Rune.IsValid).Select(code => new Rune(code).ToString()))
         );
 
-    /// <summary>As above: 200,000 sequences of bases and marks, in the same pseudo-random order.</summary>
+    /// <summary>
+    /// The digest comes from Python too, over the same 200,000 pseudo-random sequences of bases and marks.
+    /// </summary>
     [Fact]
     public void Marks_are_ordered_and_composed_as_another_implementation_does() =>
-        Assert.Equal("61ec3bcc832981efddde68f95b1c0611b6ce4abc05c8fcc7d0b6ab6fb827a4c0", Digest(Sequences()));
+        Assert.Equal(
+            "61ec3bcc832981efddde68f95b1c0611b6ce4abc05c8fcc7d0b6ab6fb827a4c0",
+            Digest(GenerateMarkSequences())
+        );
 
-    private static IEnumerable<string> Sequences()
+    private static IEnumerable<string> GenerateMarkSequences()
     {
         int[] marks = [.. Enumerable.Range(0x300, 0x46), .. Enumerable.Range(0x591, 0x11), 0x3099, 0x309A];
         int[] bases =

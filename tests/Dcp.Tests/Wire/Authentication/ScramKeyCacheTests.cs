@@ -20,7 +20,7 @@ public sealed class ScramKeyCacheTests
     }
 
     [Fact]
-    public void The_entry_unused_for_longest_goes_first()
+    public void The_least_recently_used_entry_is_evicted_first()
     {
         ScramKeyCache cache = new(2);
         cache.Get("a"u8, "s"u8, 1);

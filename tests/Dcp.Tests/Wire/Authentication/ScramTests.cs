@@ -15,7 +15,7 @@ public sealed class ScramTests
     private const string ServerFinal = "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=";
 
     private static readonly ScramKeyCache s_cache = new();
-    private static readonly ChannelBinding s_bound = ChannelBinding.TlsServerEndPoint([
+    private static readonly ChannelBinding s_tlsBinding = ChannelBinding.TlsServerEndPoint([
         .. Enumerable.Range(0, 32).Select(i => (byte)i),
     ]);
 
@@ -59,17 +59,20 @@ public sealed class ScramTests
         Gen.Select(Gen.String, Gen.String, Gen.Int[0, 2])
             .Seeded()
             .Sample(
-                (password, other, flag) =>
+                (password, other, bindingIndex) =>
                 {
-                    var right = Encoding.UTF8.GetBytes(password);
-                    ChannelBinding[] bindings = [ChannelBinding.None, ChannelBinding.NotOffered, s_bound];
-                    var binding = bindings[flag];
-                    var verifier = ScramVerifier.Create(right, 10);
-                    Assert.Equal(ScramResult.Accepted, Exchange(new(verifier, binding), new(right, null, binding)));
-                    var same = SaslPrep.Prepare(password).AsSpan().SequenceEqual(SaslPrep.Prepare(other));
-                    ScramClient wrong = new(Encoding.UTF8.GetBytes(other), null, binding);
-                    var verdict = Exchange(new(verifier, binding), wrong);
-                    Assert.Equal(same ? ScramResult.Accepted : ScramResult.WrongPassword, verdict);
+                    var passwordBytes = Encoding.UTF8.GetBytes(password);
+                    ChannelBinding[] bindings = [ChannelBinding.None, ChannelBinding.NotOffered, s_tlsBinding];
+                    var binding = bindings[bindingIndex];
+                    var verifier = ScramVerifier.Create(passwordBytes, 10);
+                    Assert.Equal(
+                        ScramResult.Accepted,
+                        Exchange(new(verifier, binding), new(passwordBytes, null, binding))
+                    );
+                    var isSamePassword = SaslPrep.Prepare(password).AsSpan().SequenceEqual(SaslPrep.Prepare(other));
+                    ScramClient otherClient = new(Encoding.UTF8.GetBytes(other), null, binding);
+                    var verdict = Exchange(new(verifier, binding), otherClient);
+                    Assert.Equal(isSamePassword ? ScramResult.Accepted : ScramResult.WrongPassword, verdict);
                 },
                 iter: 300
             );
@@ -143,14 +146,14 @@ public sealed class ScramTests
     public void Channel_binding_cannot_be_downgraded()
     {
         var verifier = ScramVerifier.Create("x"u8, 10);
-        Assert.False(new ScramServer(verifier, s_bound).TryBegin("SCRAM-SHA-256"u8, "y,,n=,r=abc"u8, out _));
-        Assert.False(new ScramServer(verifier, s_bound).TryBegin("SCRAM-SHA-256-PLUS"u8, "n,,n=,r=abc"u8, out _));
+        Assert.False(new ScramServer(verifier, s_tlsBinding).TryBegin("SCRAM-SHA-256"u8, "y,,n=,r=abc"u8, out _));
+        Assert.False(new ScramServer(verifier, s_tlsBinding).TryBegin("SCRAM-SHA-256-PLUS"u8, "n,,n=,r=abc"u8, out _));
         Assert.False(
             new ScramServer(verifier).TryBegin("SCRAM-SHA-256-PLUS"u8, "p=tls-server-end-point,,n=,r=abc"u8, out _)
         );
-        Assert.True(new ScramServer(verifier, s_bound).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out _));
-        ScramClient elsewhere = new("x"u8, null, ChannelBinding.TlsServerEndPoint(new byte[32]));
-        Assert.Equal(ScramResult.Malformed, Exchange(new(verifier, s_bound), elsewhere));
+        Assert.True(new ScramServer(verifier, s_tlsBinding).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out _));
+        ScramClient otherCertificateClient = new("x"u8, null, ChannelBinding.TlsServerEndPoint(new byte[32]));
+        Assert.Equal(ScramResult.Malformed, Exchange(new(verifier, s_tlsBinding), otherCertificateClient));
     }
 
     [Theory]

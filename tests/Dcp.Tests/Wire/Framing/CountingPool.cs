@@ -5,26 +5,26 @@ namespace Dcp.Tests.Wire.Framing;
 /// <summary>Counts rented buffers, and fails if one is returned twice or with its content.</summary>
 internal sealed class CountingPool : ArrayPool<byte>
 {
-    private readonly HashSet<byte[]> _out = [];
+    private readonly HashSet<byte[]> _rentedBuffers = [];
 
-    public int Rented => _out.Count;
+    public int OutstandingCount => _rentedBuffers.Count;
 
-    public int Rents { get; private set; }
+    public int RentCount { get; private set; }
 
     public long RentedBytes { get; private set; }
 
     public override byte[] Rent(int minimumLength)
     {
         var buffer = new byte[minimumLength + 3];
-        _out.Add(buffer);
-        Rents++;
+        _rentedBuffers.Add(buffer);
+        RentCount++;
         RentedBytes += minimumLength;
         return buffer;
     }
 
     public override void Return(byte[] array, bool clearArray = false)
     {
-        Assert.True(_out.Remove(array), "Returned twice, or not rented here.");
+        Assert.True(_rentedBuffers.Remove(array), "Returned twice, or not rented here.");
         Assert.True(clearArray || !array.AsSpan().ContainsAnyExcept((byte)0), "A body was left in a returned buffer.");
     }
 }

@@ -7,7 +7,7 @@ public sealed class MessageAssemblerTests
 {
     [Fact]
     public void Any_split_of_any_stream_gives_the_same_messages() =>
-        Gen.Select(Streams.Messages, Streams.Cuts)
+        Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
                 (messages, cuts) =>
@@ -15,7 +15,7 @@ public sealed class MessageAssemblerTests
                     CountingPool pool = new();
                     using MessageAssembler assembler = new(300, pool);
                     List<(byte Type, byte[] Body)> actual = [];
-                    foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
+                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         AssembleResult result;
@@ -31,7 +31,7 @@ public sealed class MessageAssemblerTests
                         Assert.True(rest.IsEmpty);
                     }
                     assembler.Reset();
-                    return pool.Rented == 0 && Streams.Same(messages, actual);
+                    return pool.OutstandingCount == 0 && Streams.AreEqual(messages, actual);
                 }
             );
 
@@ -40,28 +40,28 @@ public sealed class MessageAssemblerTests
     {
         CountingPool pool = new();
         using MessageAssembler assembler = new(100, pool);
-        var chunk = Streams.Bytes([((byte)'Q', new byte[50])]);
+        var chunk = Streams.Serialize([((byte)'Q', new byte[50])]);
         Assert.Equal(AssembleResult.Message, assembler.Next(chunk, out var consumed, out var type, out var body));
         Assert.Equal(chunk.Length, consumed);
         Assert.Equal((byte)'Q', type);
         Assert.True(body.Overlaps(chunk, out var offset));
         Assert.Equal(5, -offset);
-        Assert.Equal(0, pool.Rents);
+        Assert.Equal(0, pool.RentCount);
     }
 
     [Theory]
     [InlineData(0x7F)]
     [InlineData(0x00)]
-    public void A_length_beyond_the_limit_takes_no_memory(byte highest)
+    public void A_length_beyond_the_limit_takes_no_memory(byte highestLengthByte)
     {
         CountingPool pool = new();
         using MessageAssembler assembler = new(100, pool);
-        byte[] header = [(byte)'Q', highest, 0xFF, 0xFF, 0xFF, 1, 2, 3];
+        byte[] header = [(byte)'Q', highestLengthByte, 0xFF, 0xFF, 0xFF, 1, 2, 3];
         Assert.Equal(AssembleResult.TooLong, assembler.Next(header, out _, out var type, out _));
         Assert.Equal((byte)'Q', type);
-        Assert.Equal(0, pool.Rents);
+        Assert.Equal(0, pool.RentCount);
         Assert.Equal(AssembleResult.TooLong, assembler.Begin(int.MaxValue));
-        Assert.Equal(0, pool.Rents);
+        Assert.Equal(0, pool.RentCount);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class MessageAssemblerTests
 
     [Fact]
     public void Any_split_of_startup_packets_gives_the_same_packets() =>
-        Gen.Select(Gen.Byte.Array[4, 300].Array[1, 4], Streams.Cuts)
+        Gen.Select(Gen.Byte.Array[4, 300].Array[1, 4], Streams.ChunkSizes)
             .Seeded()
             .Sample(
                 (packets, cuts) =>
@@ -82,7 +82,7 @@ public sealed class MessageAssemblerTests
                     CountingPool pool = new();
                     using MessageAssembler assembler = new(MessageAssembler.MaxStartupLength, pool);
                     // A packet is a message without its type byte.
-                    byte[] stream = [.. packets.SelectMany(packet => Streams.Bytes([(0, packet)])[1..])];
+                    byte[] stream = [.. packets.SelectMany(packet => Streams.Serialize([(0, packet)])[1..])];
                     List<byte[]> actual = [];
                     foreach (var chunk in Streams.Cut(stream, cuts))
                     {
@@ -96,7 +96,7 @@ public sealed class MessageAssemblerTests
                         }
                     }
                     assembler.Reset();
-                    return pool.Rented == 0
+                    return pool.OutstandingCount == 0
                         && packets.Length == actual.Count
                         && packets.Zip(actual).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
                 }
@@ -115,7 +115,7 @@ public sealed class MessageAssemblerTests
             AssembleResult.BadLength,
             assembler.NextStartup(System.Text.Encoding.Latin1.GetBytes(text), out _, out _)
         );
-        Assert.Equal(0, pool.Rents);
+        Assert.Equal(0, pool.RentCount);
     }
 
     [Fact]
@@ -123,12 +123,12 @@ public sealed class MessageAssemblerTests
     {
         CountingPool pool = new();
         using MessageAssembler assembler = new(100, pool);
-        var message = Streams.Bytes([((byte)'Q', new byte[50])]);
+        var message = Streams.Serialize([((byte)'Q', new byte[50])]);
         Assert.Equal(AssembleResult.NeedMore, assembler.Next(message.AsSpan(0, 20), out _, out _, out _));
         Assert.True(assembler.HoldsBuffer);
         assembler.Reset();
         Assert.False(assembler.HoldsBuffer);
-        Assert.Equal(0, pool.Rented);
+        Assert.Equal(0, pool.OutstandingCount);
         Assert.Equal(AssembleResult.Message, assembler.Next(message, out _, out _, out _));
     }
 
@@ -142,7 +142,7 @@ public sealed class MessageAssemblerTests
         Assert.Equal(AssembleResult.Message, assembler.Add([2, 3], out var body));
         Assert.Equal([1, 2, 3], body.ToArray());
         Assert.Equal(AssembleResult.NeedMore, assembler.Begin(0));
-        Assert.Equal(0, pool.Rented);
+        Assert.Equal(0, pool.OutstandingCount);
         Assert.Equal(AssembleResult.Message, assembler.Add([], out body));
         Assert.True(body.IsEmpty);
         Assert.Throws<InvalidOperationException>(() => assembler.Add([1], out _));

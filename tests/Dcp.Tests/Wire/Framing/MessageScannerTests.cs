@@ -9,7 +9,7 @@ public sealed class MessageScannerTests
 
     [Fact]
     public void Any_split_of_any_stream_gives_the_same_messages() =>
-        Gen.Select(Streams.Messages, Streams.Cuts)
+        Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
                 (messages, cuts) =>
@@ -17,7 +17,7 @@ public sealed class MessageScannerTests
                     MessageScanner scanner = new(MessageScanner.MaxMessageLength);
                     List<(byte Type, byte[] Body)> actual = [];
                     List<byte> body = [];
-                    foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
+                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty || scanner is { AtBoundary: false, HeaderFilled: 5, BodyRemaining: 0 })
@@ -32,13 +32,13 @@ public sealed class MessageScannerTests
                             body.Clear();
                         }
                     }
-                    return scanner.AtBoundary && Streams.Same(messages, actual);
+                    return scanner.AtBoundary && Streams.AreEqual(messages, actual);
                 }
             );
 
     [Fact]
     public void A_relay_that_drops_messages_can_write_split_headers_again() =>
-        Gen.Select(Streams.Messages, Streams.Cuts)
+        Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
                 (messages, cuts) =>
@@ -46,7 +46,7 @@ public sealed class MessageScannerTests
                     MessageScanner scanner = new(MessageScanner.MaxMessageLength);
                     List<byte> sent = [];
                     var keep = false;
-                    foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
+                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty)
@@ -67,20 +67,20 @@ public sealed class MessageScannerTests
                     }
                     return sent.ToArray()
                         .AsSpan()
-                        .SequenceEqual(Streams.Bytes(messages.Where(message => message.Type % 2 == 0)));
+                        .SequenceEqual(Streams.Serialize(messages.Where(message => message.Type % 2 == 0)));
                 }
             );
 
     [Fact]
     public void Whole_messages_are_taken_in_one_step_and_the_rest_step_by_step() =>
-        Gen.Select(Streams.Messages, Streams.Cuts)
+        Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
                 (messages, cuts) =>
                 {
                     MessageScanner scanner = new(MessageScanner.MaxMessageLength);
                     List<(byte Type, int Length)> actual = [];
-                    foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
+                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty)
@@ -116,18 +116,18 @@ public sealed class MessageScannerTests
             2,
             3,
         ];
-        MessageScanner whole = new(100);
-        Assert.False(whole.TryReadComplete(bytes, out _));
-        Assert.Equal(ScanResult.BadLength, whole.Next(bytes, out _));
-        Assert.Equal(ScanResult.BadLength, whole.Next(s_sync, out var consumed));
+        MessageScanner wholeScanner = new(100);
+        Assert.False(wholeScanner.TryReadComplete(bytes, out _));
+        Assert.Equal(ScanResult.BadLength, wholeScanner.Next(bytes, out _));
+        Assert.Equal(ScanResult.BadLength, wholeScanner.Next(s_sync, out var consumed));
         Assert.Equal(0, consumed);
-        Assert.False(whole.TryReadComplete(s_sync, out _));
-        Assert.False(whole.AtBoundary);
+        Assert.False(wholeScanner.TryReadComplete(s_sync, out _));
+        Assert.False(wholeScanner.AtBoundary);
 
-        MessageScanner split = new(100);
+        MessageScanner splitScanner = new(100);
         for (var i = 0; i < 4; i++)
-            Assert.Equal(ScanResult.NeedHeader, split.Next(bytes.AsSpan(i, 1), out _));
-        Assert.Equal(ScanResult.BadLength, split.Next(bytes.AsSpan(4), out _));
+            Assert.Equal(ScanResult.NeedHeader, splitScanner.Next(bytes.AsSpan(i, 1), out _));
+        Assert.Equal(ScanResult.BadLength, splitScanner.Next(bytes.AsSpan(4), out _));
     }
 
     [Fact]
@@ -161,16 +161,16 @@ public sealed class MessageScannerTests
     [Fact]
     public void Scanning_allocates_nothing()
     {
-        var stream = Streams.Bytes(Enumerable.Range(0, 1000).Select(i => ((byte)'D', new byte[i % 50])));
+        var stream = Streams.Serialize(Enumerable.Range(0, 1000).Select(i => ((byte)'D', new byte[i % 50])));
         MessageScanner scanner = new(MessageScanner.MaxMessageLength);
-        var messages = Scan(ref scanner, stream, 7);
+        var messages = CountMessages(ref scanner, stream, 7);
         var before = GC.GetAllocatedBytesForCurrentThread();
-        messages += Scan(ref scanner, stream, 7) + Scan(ref scanner, stream, 4096);
+        messages += CountMessages(ref scanner, stream, 7) + CountMessages(ref scanner, stream, 4096);
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
         Assert.Equal(3000, messages);
     }
 
-    private static int Scan(ref MessageScanner scanner, ReadOnlySpan<byte> stream, int chunkSize)
+    private static int CountMessages(ref MessageScanner scanner, ReadOnlySpan<byte> stream, int chunkSize)
     {
         var messages = 0;
         while (!stream.IsEmpty)

@@ -11,9 +11,12 @@ internal static class Streams
         Gen.OneOf(Gen.Byte.Array[0, 12], Gen.Byte.Array[100, 300])
     ).Array[0, 12];
 
-    public static readonly Gen<int[]> Cuts = Gen.OneOf(Gen.Int[1, 1], Gen.Int[1, 7], Gen.Int[1, 200]).Array[1, 50];
+    public static readonly Gen<int[]> ChunkSizes = Gen.OneOf(Gen.Int[1, 1], Gen.Int[1, 7], Gen.Int[1, 200]).Array[
+        1,
+        50
+    ];
 
-    public static byte[] Bytes(IEnumerable<(byte Type, byte[] Body)> messages)
+    public static byte[] Serialize(IEnumerable<(byte Type, byte[] Body)> messages)
     {
         MemoryStream stream = new();
         var length = new byte[4];
@@ -27,7 +30,7 @@ internal static class Streams
         return stream.ToArray();
     }
 
-    /// <summary>Cuts the bytes into pieces of the given sizes, again from the first size when they run out.</summary>
+    /// <summary>Cuts the bytes into pieces of the given sizes, cycling through the sizes.</summary>
     public static IEnumerable<byte[]> Cut(byte[] bytes, int[] sizes)
     {
         for (int position = 0, i = 0; position < bytes.Length; i++)
@@ -38,7 +41,7 @@ internal static class Streams
         }
     }
 
-    public static bool Same((byte Type, byte[] Body)[] left, List<(byte Type, byte[] Body)> right) =>
+    public static bool AreEqual((byte Type, byte[] Body)[] left, List<(byte Type, byte[] Body)> right) =>
         left.Length == right.Count
         && left.Zip(right)
             .All(pair =>

@@ -59,6 +59,6 @@ public sealed class ErrorFieldsTests
     [InlineData("Mtext")]
     [InlineData("Mtext\0")]
     [InlineData("Mtext\0\0x")]
-    public void A_list_that_does_not_end_is_rejected(string body) =>
+    public void A_field_list_without_a_proper_terminator_is_rejected(string body) =>
         Assert.False(ErrorFields.TryParse(System.Text.Encoding.UTF8.GetBytes(body), out _));
 }

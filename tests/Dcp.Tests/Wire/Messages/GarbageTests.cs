@@ -7,7 +7,7 @@ namespace Dcp.Tests.Wire.Messages;
 public sealed class GarbageTests
 {
     /// <summary>Valid bodies to start from; mutations of them get further than noise.</summary>
-    private static readonly byte[][] s_valid =
+    private static readonly byte[][] s_validBodies =
     [
         .. new Action<IBufferWriter<byte>>[]
         {
@@ -28,15 +28,15 @@ public sealed class GarbageTests
         }.Select(write => WireBytes.From(write)[5..]),
     ];
 
-    private static readonly Gen<byte[]> s_mutated = Gen.Select(
-            Gen.Int[0, s_valid.Length - 1],
+    private static readonly Gen<byte[]> s_mutatedBodies = Gen.Select(
+            Gen.Int[0, s_validBodies.Length - 1],
             Gen.Select(Gen.Int[0, 1000], Gen.Byte).Array[0, 4],
             Gen.Int[0, 1000]
         )
         .Select(
-            (selector, changes, length) =>
+            (bodyIndex, changes, length) =>
             {
-                var body = (byte[])s_valid[selector].Clone();
+                var body = (byte[])s_validBodies[bodyIndex].Clone();
                 foreach (var (position, value) in changes)
                     body[position % body.Length] = value;
                 return length < 500 ? body[..(length % body.Length)] : body;
@@ -45,7 +45,7 @@ public sealed class GarbageTests
 
     [Fact]
     public void Garbage_and_mutated_bodies_never_throw() =>
-        Gen.OneOf(Gen.Byte.Array[0, 60], Gen.Byte[0, 3].Array[0, 60], s_mutated)
+        Gen.OneOf(Gen.Byte.Array[0, 60], Gen.Byte[0, 3].Array[0, 60], s_mutatedBodies)
             .Seeded()
             .Sample(
                 body =>
@@ -58,12 +58,12 @@ public sealed class GarbageTests
 
     [Fact]
     public void Bytes_after_a_messages_body_are_ignored() =>
-        Gen.Select(Gen.OneOf(Gen.Byte[0, 3].Array[0, 40], s_mutated), Gen.Byte.Array[1, 40])
+        Gen.Select(Gen.OneOf(Gen.Byte[0, 3].Array[0, 40], s_mutatedBodies), Gen.Byte.Array[1, 40])
             .Seeded()
             .Sample(
-                (body, behind) =>
+                (body, trailingBytes) =>
                 {
-                    byte[] longer = [.. body, .. behind];
+                    byte[] longer = [.. body, .. trailingBytes];
                     foreach (var parser in Parsers.All)
                         Assert.Equal(parser(body), parser(longer.AsSpan(0, body.Length)));
                 },
@@ -71,7 +71,7 @@ public sealed class GarbageTests
             );
 
     [Fact]
-    public void A_body_cut_short_is_never_accepted_where_the_message_has_an_end()
+    public void A_truncated_Bind_or_RowDescription_is_never_accepted()
     {
         var bind = WireBytes.From(output =>
             FrontendMessages.WriteBind(output, "p", "s", [0, 1], ["a"u8.ToArray(), null], [1])

@@ -23,14 +23,19 @@ public sealed class HotPathTests
         )[5..];
         ArrayBufferWriter<byte> output = new(4096);
         using MessageAssembler assembler = new(4096);
-        Work(output, assembler, parse, bind);
+        ParseAndWriteMessages(output, assembler, parse, bind);
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 100; i++)
-            Work(output, assembler, parse, bind);
+            ParseAndWriteMessages(output, assembler, parse, bind);
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
-    private static void Work(ArrayBufferWriter<byte> output, MessageAssembler assembler, byte[] parse, byte[] bind)
+    private static void ParseAndWriteMessages(
+        ArrayBufferWriter<byte> output,
+        MessageAssembler assembler,
+        byte[] parse,
+        byte[] bind
+    )
     {
         output.ResetWrittenCount();
         assembler.Begin(parse.Length);

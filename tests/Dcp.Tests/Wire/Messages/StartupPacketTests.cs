@@ -33,12 +33,12 @@ public sealed class StartupPacketTests
         Assert.Equal([0, 0, 0, 8, 4, 210, 22, 48], WireBytes.From(FrontendMessages.WriteGssEncRequest));
         Assert.Equal(
             StartupError.None,
-            StartupPacket.Parse(WireBytes.Packet(FrontendMessages.WriteSslRequest), out var packet)
+            StartupPacket.Parse(WireBytes.StartupBody(FrontendMessages.WriteSslRequest), out var packet)
         );
         Assert.Equal(StartupKind.SslRequest, packet!.Kind);
         Assert.Equal(
             StartupError.None,
-            StartupPacket.Parse(WireBytes.Packet(FrontendMessages.WriteGssEncRequest), out packet)
+            StartupPacket.Parse(WireBytes.StartupBody(FrontendMessages.WriteGssEncRequest), out packet)
         );
         Assert.Equal(StartupKind.GssEncRequest, packet!.Kind);
         Assert.Equal(StartupError.BadLength, StartupPacket.Parse([4, 210, 22, 47, 0], out packet));
@@ -52,7 +52,7 @@ public sealed class StartupPacketTests
     public void A_cancel_request_with_a_key_of_any_allowed_length(int length)
     {
         byte[] key = [.. Enumerable.Range(0, length).Select(i => (byte)i)];
-        var body = WireBytes.Packet(output => FrontendMessages.WriteCancelRequest(output, -2, key));
+        var body = WireBytes.StartupBody(output => FrontendMessages.WriteCancelRequest(output, -2, key));
         Assert.Equal([4, 210, 22, 46, 255, 255, 255, 254, .. key], body);
         Assert.Equal(StartupError.None, StartupPacket.Parse(body, out var packet));
         Assert.Equal(StartupKind.CancelRequest, packet!.Kind);
@@ -100,7 +100,7 @@ public sealed class StartupPacketTests
     }
 
     [Fact]
-    public void Versions()
+    public void Old_unsupported_and_newer_protocol_versions_are_told_apart()
     {
         Assert.Equal(StartupError.OldProtocol, StartupPacket.Parse([0, 2, 0, 0, .. new byte[288]], out _));
         Assert.Equal(StartupError.UnsupportedProtocol, StartupPacket.Parse([0, 4, 0, 0, 0], out _));

@@ -29,8 +29,10 @@ internal static class WireBytes
 
     public static byte[] Body(FrontendCode type, Action<IBufferWriter<byte>> write) => Body((byte)type, write);
 
-    /// <summary>The body of the one packet without type byte, after a check of its length.</summary>
-    public static byte[] Packet(Action<IBufferWriter<byte>> write)
+    /// <summary>
+    /// Returns the body of a startup-phase packet, which has no type byte, after checking its length.
+    /// </summary>
+    public static byte[] StartupBody(Action<IBufferWriter<byte>> write)
     {
         var bytes = From(write);
         using MessageAssembler assembler = new(MessageAssembler.MaxStartupLength);

@@ -21,7 +21,9 @@ public sealed partial class CockroachStatementsTests
     private const string Folder = "tests/Dcp.Tests/Workload/Cockroach";
     private const Dialect Cockroach = Dialect.CockroachDb;
 
-    /// <summary>Places with a connection to a database. Consoles and reports have words that look the same.</summary>
+    /// <summary>
+    /// Folders whose code sends SQL to a database. Others are left out, because console and report texts look like SQL.
+    /// </summary>
     private static readonly string[] s_sqlSources =
     [
         .. (
@@ -44,7 +46,7 @@ public sealed partial class CockroachStatementsTests
         "tools/Dcp.Demo",
     ];
 
-    private static readonly HashSet<string> s_listed =
+    private static readonly HashSet<string> s_checkedStatements =
     [
         .. Repository.Read($"{Folder}/statements.sql").Split("\n----\n").Select(Normalize),
     ];
@@ -52,10 +54,10 @@ public sealed partial class CockroachStatementsTests
     [Fact]
     public void Statements_of_the_workloads_are_on_the_list() =>
         Repository.AssertNone(
-            Workloads()
+            GetWorkloadStatements()
                 .Select(Normalize)
                 .Distinct()
-                .Where(sql => !s_listed.Contains(sql))
+                .Where(sql => !s_checkedStatements.Contains(sql))
                 .Select(sql => $"not on the list of checked statements:\n{sql}\n----")
         );
 
@@ -94,41 +96,41 @@ public sealed partial class CockroachStatementsTests
         ];
         Repository.AssertNone(
             sent.Select(Normalize)
-                .Where(sql => !s_listed.Contains(sql))
+                .Where(sql => !s_checkedStatements.Contains(sql))
                 .Select(sql => $"not on the list of checked statements:\n{sql}\n----")
         );
     }
 
     /// <summary>
-    /// The mark of a file is made of the SQL in its string literals, wherever that is sent: nothing new gets by.
+    /// A file's hash covers all SQL in its string literals, whichever database gets it, so no new SQL goes unreviewed.
     /// </summary>
     [Fact]
     public void No_source_has_unreviewed_SQL()
     {
-        var known = Repository
+        var reviewedHashes = Repository
             .Read($"{Folder}/sources.txt")
             .Split('\n')
             .Where(line => line.Length > 0 && line[0] != '#')
             .Select(line => line.Split(' ', 3))
             .ToDictionary(words => words[0], words => words[1]);
-        var found = Repository
+        var currentHashes = Repository
             .Sources.Where(source =>
                 s_sqlSources.Any(folder => source.Path.StartsWith(folder, StringComparison.Ordinal))
             )
-            .Select(source => (source.Path, Sql: string.Join('\n', Literals(source.Text))))
+            .Select(source => (source.Path, Sql: string.Join('\n', FindSqlLiterals(source.Text))))
             .Where(source => source.Sql.Length > 0)
             .ToDictionary(source => source.Path, source => Fingerprint(source.Sql));
         Repository.AssertNone([
-            .. found
-                .Where(file => known.GetValueOrDefault(file.Key) != file.Value)
+            .. currentHashes
+                .Where(file => reviewedHashes.GetValueOrDefault(file.Key) != file.Value)
                 .Select(file =>
                     $"its SQL is new or another than it was; check it (tests/cockroach-grammar), then note it in {Folder}/sources.txt: {file.Key} {file.Value}"
                 ),
-            .. known.Keys.Except(found.Keys).Select(file => $"has no SQL any more: {file}"),
+            .. reviewedHashes.Keys.Except(currentHashes.Keys).Select(file => $"has no SQL any more: {file}"),
         ]);
     }
 
-    private static IEnumerable<string> Workloads()
+    private static IEnumerable<string> GetWorkloadStatements()
     {
         foreach (var variant in TrainVariant.All)
         {
@@ -140,8 +142,8 @@ public sealed partial class CockroachStatementsTests
                 yield return sql;
         }
 
-        yield return TrainSchema.CreateType;
-        yield return TrainSchema.FindType;
+        yield return TrainSchema.CreateTypeSql;
+        yield return TrainSchema.FindTypeSql;
         foreach (var autocommit in (bool[])[false, true])
         {
             foreach (var sql in GetSql(new FlightsStatements(Cockroach, autocommit)))
@@ -172,7 +174,7 @@ public sealed partial class CockroachStatementsTests
 
     private static string Normalize(string sql) => SpacesRegex().Replace(sql, " ").Trim();
 
-    private static IEnumerable<string> Literals(string text) =>
+    private static IEnumerable<string> FindSqlLiterals(string text) =>
         LiteralRegex()
             .Matches(text)
             .Select(match => match.Groups["raw"].Success ? match.Groups["raw"].Value : match.Groups["plain"].Value)

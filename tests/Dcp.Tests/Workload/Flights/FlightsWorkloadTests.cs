@@ -7,7 +7,7 @@ namespace Dcp.Tests.Workload.Flights;
 public sealed class FlightsWorkloadTests
 {
     [Fact]
-    public void By_default_flights_are_made_changed_and_looked_up_beside_the_updates_of_many()
+    public void By_default_all_operations_are_enabled_with_their_usual_arguments()
     {
         FlightsWorkload workload = new();
         var arguments = WorkloadArguments.Validate(workload.Arguments, new Dictionary<string, string>());
@@ -30,7 +30,7 @@ public sealed class FlightsWorkloadTests
     }
 
     [Fact]
-    public void An_interaction_with_a_frequency_is_an_operation()
+    public void Optional_operations_are_enabled_only_with_a_nonzero_frequency()
     {
         FlightsWorkload workload = new();
         var arguments = WorkloadArguments.Validate(

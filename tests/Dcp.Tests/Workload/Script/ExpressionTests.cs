@@ -110,7 +110,7 @@ public sealed class ExpressionTests
         );
 
     [Fact]
-    public void Parentheses_without_end_are_rejected_and_no_stack_overflows() =>
+    public void Deep_nesting_is_rejected_without_a_stack_overflow() =>
         Assert.Contains(
             "more than 100 levels",
             Assert.Throws<ScriptException>(() => ExpressionParser.Parse(new string('(', 100_000))).Message,
@@ -129,7 +129,7 @@ public sealed class ExpressionTests
                 }
                 catch (ScriptException)
                 {
-                    // That is the other answer.
+                    // A rejection is acceptable too.
                 }
             });
 
@@ -165,20 +165,24 @@ public sealed class ExpressionTests
     {
         Random random = new(7);
 
-        // From pgbench's documentation: of a Gaussian with parameter 4, 67 % lie in the middle quarter's half (0.5 / 4
-        // x 2); the exponential's share of the first number is about (1 - e^(-p/n)) / (1 - e^-p); the zipfian's first
-        // two compare as 2^s.
-        Assert.InRange(Share(() => Distributions.Gaussian(random, 1, 1000, 4), n => n is > 375 and <= 625), 0.66, 0.70);
-        Assert.InRange(Share(() => Distributions.Exponential(random, 1, 10, 5), n => n == 1), 0.38, 0.42);
-        var first = Share(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 1);
-        Assert.InRange(first / Share(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 2), 3.7, 4.3);
-        Assert.InRange(Share(() => Distributions.Uniform(random, 1, 4), n => n == 4), 0.24, 0.26);
+        // From pgbench's documentation: of a Gaussian with parameter 4, 67 % lie in the middle quarter; the
+        // exponential's share of the first number is about (1 - e^(-p/n)) / (1 - e^-p); the zipfian's first two compare
+        // as 2^s.
+        Assert.InRange(
+            MeasureShare(() => Distributions.Gaussian(random, 1, 1000, 4), n => n is > 375 and <= 625),
+            0.66,
+            0.70
+        );
+        Assert.InRange(MeasureShare(() => Distributions.Exponential(random, 1, 10, 5), n => n == 1), 0.38, 0.42);
+        var first = MeasureShare(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 1);
+        Assert.InRange(first / MeasureShare(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 2), 3.7, 4.3);
+        Assert.InRange(MeasureShare(() => Distributions.Uniform(random, 1, 4), n => n == 4), 0.24, 0.26);
     }
 
-    private static double Share(Func<long> draw, Func<long, bool> counts)
+    private static double MeasureShare(Func<long> draw, Func<long, bool> isCounted)
     {
         const int Draws = 50_000;
-        return (double)Enumerable.Range(0, Draws).Count(_ => counts(draw())) / Draws;
+        return (double)Enumerable.Range(0, Draws).Count(_ => isCounted(draw())) / Draws;
     }
 
     private static ScriptValue Evaluate(string text)

@@ -22,7 +22,7 @@ public sealed class ScriptFileTests : IDisposable
     }
 
     [Fact]
-    public void Files_in_order_are_one_choice_and_share_their_variables()
+    public void Files_joined_by_a_plus_are_one_choice_and_share_their_variables()
     {
         var order = Write("order.sql", "select 1 as id \\gset o_");
         var pay = Write("pay.sql", "select :o_id, :price;");
@@ -41,12 +41,16 @@ public sealed class ScriptFileTests : IDisposable
     [InlineData("utf-16BE", true, null)]
     public void A_file_in_another_encoding_is_read_right_or_rejected_with_its_line(
         string encoding,
-        bool isMarked,
+        bool hasBom,
         string? expectedError
     )
     {
-        var to = System.Text.Encoding.GetEncoding(encoding);
-        byte[] bytes = [.. isMarked ? to.GetPreamble() : [], .. to.GetBytes("select 1;\r\nselect 'Zürich';\r\n")];
+        var fileEncoding = System.Text.Encoding.GetEncoding(encoding);
+        byte[] bytes =
+        [
+            .. hasBom ? fileEncoding.GetPreamble() : [],
+            .. fileEncoding.GetBytes("select 1;\r\nselect 'Zürich';\r\n"),
+        ];
 
         if (expectedError is null)
             Assert.Equal("select 1;\r\nselect 'Zürich';\r\n", TextFile.Decode("a.sql", bytes));
@@ -69,16 +73,16 @@ public sealed class ScriptFileTests : IDisposable
         Assert.Equal(["a", "c", "scale", "random_seed", "txn_pooling"], workload.Arguments.Select(a => a.Name));
         Assert.Equal([null, null, "1"], workload.Arguments.Take(3).Select(a => a.Default));
         Assert.Equal($"variable :c at {file}:2", workload.Arguments[1].Description);
-        var rejected = Assert.Throws<BadInputException>(() =>
+        var exception = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Validate(workload.Arguments, new Dictionary<string, string> { ["a"] = "1" })
         );
-        Assert.Equal($"argument c is required: variable :c at {file}:2", rejected.Message);
-        rejected = Assert.Throws<BadInputException>(() =>
+        Assert.Equal($"argument c is required: variable :c at {file}:2", exception.Message);
+        exception = Assert.Throws<BadInputException>(() =>
             WorkloadArguments.Validate(workload.Arguments, new Dictionary<string, string> { ["client_id"] = "1" })
         );
         Assert.Equal(
             "unknown argument 'client_id'; available: a, c, scale, random_seed, txn_pooling",
-            rejected.Message
+            exception.Message
         );
     }
 

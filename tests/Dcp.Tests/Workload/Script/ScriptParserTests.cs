@@ -34,7 +34,7 @@ public sealed class ScriptParserTests
             update.Statement.Sql.ReplaceLineEndings("\n")
         );
         Assert.Equal(TimeSpan.FromMilliseconds(1), Assert.IsType<ScriptCommand.Sleep>(commands[4]).Unit);
-        Assert.Equal("got_", Assert.IsType<ScriptCommand.Sql>(commands[5]).Prefix);
+        Assert.Equal("got_", Assert.IsType<ScriptCommand.Sql>(commands[5]).VariablePrefix);
         Assert.Equal(TransactionBoundary.Ends, Assert.IsType<ScriptCommand.Sql>(commands[6]).Boundary);
     }
 
@@ -137,7 +137,7 @@ public sealed class ScriptParserTests
         );
 
     [Fact]
-    public void A_savepoint_is_no_end() =>
+    public void Savepoint_commands_do_not_end_a_transaction() =>
         ScriptParser.Parse("t.sql", "begin; savepoint a; rollback to savepoint a; release a; commit and no chain;");
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class TrainEventGeneratorTests
     private static readonly DateTimeOffset Now = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Every_event_is_within_what_events_can_be() =>
+    public void Every_event_s_fields_are_within_their_ranges() =>
         Gen.Int.Seeded().Sample(seed => Generate(seed, 3).ForEach(CheckRanges));
 
     [Fact]
@@ -31,17 +31,21 @@ public sealed class TrainEventGeneratorTests
 
                     // Five standard deviations of 2,000 draws are below 6 %.
                     Assert.InRange(
-                        Share(payloads, p => p.GetProperty("metrics").GetProperty("flags").GetProperty("onTrack")),
+                        GetTrueShare(payloads, p =>
+                            p.GetProperty("metrics").GetProperty("flags").GetProperty("onTrack")
+                        ),
                         0.74,
                         0.86
                     );
                     Assert.InRange(
-                        Share(payloads, p => p.GetProperty("metrics").GetProperty("flags").GetProperty("fleeted")),
+                        GetTrueShare(payloads, p =>
+                            p.GetProperty("metrics").GetProperty("flags").GetProperty("fleeted")
+                        ),
                         0.14,
                         0.26
                     );
                     Assert.InRange(
-                        Share(payloads, p => p.GetProperty("train").GetProperty("withinLimits")),
+                        GetTrueShare(payloads, p => p.GetProperty("train").GetProperty("withinLimits")),
                         0.44,
                         0.56
                     );
@@ -115,7 +119,7 @@ public sealed class TrainEventGeneratorTests
         Assert.Matches("^SIG-[0-9]+$", route.GetProperty("signalId").GetString());
     }
 
-    private static double Share(List<JsonElement> payloads, Func<JsonElement, JsonElement> flag) =>
+    private static double GetTrueShare(List<JsonElement> payloads, Func<JsonElement, JsonElement> flag) =>
         (double)payloads.Count(p => flag(p).GetBoolean()) / payloads.Count;
 
     private static List<TrainEvent> Generate(int seed, int count)

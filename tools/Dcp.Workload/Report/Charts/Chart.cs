@@ -25,16 +25,16 @@ internal sealed record Chart(
 internal static class ChartKind
 {
     /// <summary>A time series.</summary>
-    public const string Time = "time";
+    public const string TimeSeries = "time";
 
     /// <summary>Latency by percentile, on a logarithmic axis.</summary>
     public const string Percentiles = "percentiles";
 
     /// <summary>A line chart by category, with a separate axis for each panel.</summary>
-    public const string Clients = "clients";
+    public const string CategoryLines = "clients";
 
     /// <summary>A stacked bar for each category.</summary>
-    public const string Parts = "parts";
+    public const string StackedBars = "parts";
 }
 
 /// <summary>One of a chart's panels.</summary>

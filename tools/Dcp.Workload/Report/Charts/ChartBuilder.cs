@@ -29,13 +29,13 @@ internal static class ChartBuilder
         ];
         if (FindBusiestOperation(group) is { } operation)
             charts.Add(CreateLatencyChart(group, operation, $"Latency of {operation}"));
-        ChartVariant pool = new(
+        ChartVariant poolVariant = new(
             "from SHOW POOLS on the pooler's admin console",
             "",
             new ChartLine(MetricTable.PoolerClientsActive, "active or idle", "strong"),
             new ChartLine(MetricTable.PoolerClientsWaiting, "waiting for a connection", "middle")
         );
-        charts.Add(CreateSampledChart(group, "pool", "Pooler clients", pool));
+        charts.Add(CreateSampledChart(group, "pool", "Pooler clients", poolVariant));
         return [.. charts.Where(HasData)];
     }
 
@@ -46,7 +46,7 @@ internal static class ChartBuilder
     public static IReadOnlyList<Chart> CreateDatabaseCharts(RunGroup group)
     {
         List<Chart> charts = [.. DatabaseCharts.All.Select(chart => CreateDatabaseCharts(group, chart))];
-        ChartVariant waits = new(
+        ChartVariant waitsVariant = new(
             "pg_stat_activity by wait_event_type: none (running or waiting for a CPU), IO, LWLock, Lock, other",
             "",
             new ChartLine(MetricTable.WaitsNone, "no wait event", "strong"),
@@ -58,7 +58,7 @@ internal static class ChartBuilder
         {
             Stacked = true,
         };
-        var chart = CreateSampledChart(group, "waits", "Wait events of active sessions", waits);
+        var chart = CreateSampledChart(group, "waits", "Wait events of active sessions", waitsVariant);
         if (HasData(chart))
             charts.Add(chart);
         return charts;
@@ -118,9 +118,9 @@ internal static class ChartBuilder
         (TargetRuns Target, TimeParts Parts)[] all =
         [
             .. from target in @group.Targets
-            let known = TimeParts.From(target.MedianRun)
-            where known is not null
-            select (target, known),
+            let timeParts = TimeParts.From(target.MedianRun)
+            where timeParts is not null
+            select (target, timeParts),
         ];
         if (all.Length == 0)
             return null;
@@ -147,7 +147,7 @@ internal static class ChartBuilder
         return new Chart(
             "time",
             "Mean cycle time",
-            ChartKind.Parts,
+            ChartKind.StackedBars,
             "",
             "ms",
             true,
@@ -170,7 +170,7 @@ internal static class ChartBuilder
             variants.Length == 0 ? $"not available on PostgreSQL: {chart.Prerequisite}"
             : group.IsCockroach ? $"not in the node's metrics: {chart.Cockroach.Note}"
             : $"no data: {chart.Prerequisite}";
-        return new Chart(chart.Id, chart.Title, ChartKind.Time, "", "", false, [], Missing: reason);
+        return new Chart(chart.Id, chart.Title, ChartKind.TimeSeries, "", "", false, [], Missing: reason);
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ internal static class ChartBuilder
         return new(
             id,
             title,
-            ChartKind.Time,
+            ChartKind.TimeSeries,
             variant.Note,
             variant.Unit,
             variant.Stacked,
@@ -220,7 +220,7 @@ internal static class ChartBuilder
         return new Chart(
             "cycles",
             "Cycles per second",
-            ChartKind.Time,
+            ChartKind.TimeSeries,
             "counted on completion",
             "/s",
             false,
@@ -253,7 +253,7 @@ internal static class ChartBuilder
         return new Chart(
             $"latency-{id}",
             title,
-            ChartKind.Time,
+            ChartKind.TimeSeries,
             "by the second in which they completed",
             "ms",
             false,
@@ -274,13 +274,13 @@ internal static class ChartBuilder
                 : PanelBuilder.Create(
                     target,
                     [
-                        new Series("p50", "strong", Pick(point => point.P50Ms)),
-                        new Series("p95", "middle", Pick(point => point.P95Ms)),
-                        new Series("p99", "faint", Pick(point => point.P99Ms)),
+                        new Series("p50", "strong", SelectPoints(point => point.P50Ms)),
+                        new Series("p95", "middle", SelectPoints(point => point.P95Ms)),
+                        new Series("p99", "faint", SelectPoints(point => point.P99Ms)),
                     ]
                 );
 
-            List<double?[]> Pick(Func<TimelinePoint, double> value) =>
+            List<double?[]> SelectPoints(Func<TimelinePoint, double> value) =>
                 [.. points.Select(point => new double?[] { point.Second, PanelBuilder.Round(value(point)) })];
         }
     }

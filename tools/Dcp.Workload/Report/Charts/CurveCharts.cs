@@ -11,7 +11,7 @@ internal static class CurveCharts
         return new Chart(
             "clients",
             "Throughput and latency by number of clients",
-            ChartKind.Clients,
+            ChartKind.CategoryLines,
             group.HasRounds ? "median across rounds; a ring marks the knee" : "a ring marks the knee of the curve",
             "",
             false,
@@ -57,7 +57,7 @@ internal static class CurveCharts
         new(
             "rate",
             "Latency by percentile",
-            ChartKind.Clients,
+            ChartKind.CategoryLines,
             "logarithmic axis",
             "ms",
             false,

@@ -15,7 +15,7 @@ internal static class DatabaseCharts
     [
         new(MetricTable.DatabaseCpu, "database", "strong"),
         new(MetricTable.PoolerCpu, "pooler", "pooler"),
-        new(MetricTable.LoadCpu, "clients", "rest"),
+        new(MetricTable.GeneratorCpu, "clients", "rest"),
     ];
 
     public static IReadOnlyList<DatabaseChart> All { get; } =
@@ -185,7 +185,7 @@ internal static class DatabaseCharts
                 new(
                     "PostgreSQL equivalent: mean block read time (pg_stat_database.blk_read_time / blks_read)",
                     "ms",
-                    Line(MetricTable.BlockRead, "mean")
+                    Line(MetricTable.BlockReadTime, "mean")
                 ),
             ],
             NeedsIoTiming
@@ -215,7 +215,7 @@ internal static class DatabaseCharts
                 new(
                     "mean (pg_stat_wal.wal_sync_time / wal_sync, or pg_stat_io in PostgreSQL 18 and later)",
                     "ms",
-                    Line(MetricTable.WalSync, "mean")
+                    Line(MetricTable.WalSyncTime, "mean")
                 ),
             ],
             "needs track_wal_io_timing = on"
@@ -280,7 +280,7 @@ internal static class DatabaseCharts
             new(
                 "admission_wait_durations_kv, p99 per second",
                 "ms",
-                new ChartLine(MetricTable.QueueP99, "p99", "strong")
+                new ChartLine(MetricTable.AdmissionWaitP99, "p99", "strong")
             ),
             [
                 new(

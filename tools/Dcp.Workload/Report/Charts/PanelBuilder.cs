@@ -22,10 +22,11 @@ internal static class PanelBuilder
     public static Panel FromSamples(TargetRuns target, IEnumerable<ChartLine> lines, bool isMeasured)
     {
         var run = target.MedianRun;
-        var all = lines.ToArray();
+        var chartLines = lines.ToArray();
         Series[] series =
         [
-            .. all.Where(line => HasMetric(run, line.Metric))
+            .. chartLines
+                .Where(line => HasMetric(run, line.Metric))
                 .Select(line => new Series(line.Name, line.Tone, GetPoints(run, line.Metric))),
         ];
         return Create(
@@ -33,13 +34,13 @@ internal static class PanelBuilder
             series.Length > 0
             || !isMeasured
             || run.Samples.Count == 0
-            || !all[0].Metric.StartsWith("db.", StringComparison.Ordinal)
+            || !chartLines[0].Metric.StartsWith("db.", StringComparison.Ordinal)
                 ? series
                 :
                 [
                     new Series(
-                        all[0].Name,
-                        all[0].Tone,
+                        chartLines[0].Name,
+                        chartLines[0].Tone,
                         [
                             .. run
                                 .Samples.Where(sample => sample.Second <= RunMetrics.Seconds(run))
@@ -57,30 +58,30 @@ internal static class PanelBuilder
 
     private static string Describe(IReadOnlyList<Series> series)
     {
-        List<string> words = [];
+        List<string> summaries = [];
         foreach (var item in series)
         {
             double[] values = [.. item.Points.Select(point => point[1]).OfType<double>()];
             var name = series.Count == 1 ? "" : item.Name + ": ";
             if (values.Length > 0 && (values.Max() > 0 || series.Count == 1))
-                words.Add($"{name}mean {Numbers.Short(values.Average())}, max {Numbers.Short(values.Max())}");
+                summaries.Add($"{name}mean {Numbers.Short(values.Average())}, max {Numbers.Short(values.Max())}");
         }
 
-        return words.Count == 0 ? "all zero" : string.Join("; ", words);
+        return summaries.Count == 0 ? "all zero" : string.Join("; ", summaries);
     }
 
     private static List<double?[]> GetPoints(RunResult run, string metric)
     {
         List<double?[]> points = [];
-        double last = 0;
+        double lastSecond = 0;
         foreach (var sample in run.Opening.Concat(run.Samples).Where(item => item.Second <= RunMetrics.Seconds(run)))
         {
             if (!sample.Values.TryGetValue(metric, out var value))
                 continue;
-            if (sample.Second - last > MaxGapSeconds && points.Count > 0)
-                points.Add([Math.Round((last + sample.Second) / 2, 2), null]);
+            if (sample.Second - lastSecond > MaxGapSeconds && points.Count > 0)
+                points.Add([Math.Round((lastSecond + sample.Second) / 2, 2), null]);
             points.Add([Math.Round(sample.Second, 2), Round(value)]);
-            last = sample.Second;
+            lastSecond = sample.Second;
         }
 
         return points;

@@ -62,10 +62,10 @@ internal static class ChartsSection
 
     private static string Intro(RunGroup group)
     {
-        var rounds = group.HasRounds ? " The charts show the round with the median throughput." : "";
+        var roundsNote = group.HasRounds ? " The charts show the round with the median throughput." : "";
         return group.IsComparison
-            ? $"Panels in a row share their axes. Time is in seconds from the start of each run.{rounds}"
-            : $"Time is in seconds from the start of the run.{rounds}";
+            ? $"Panels in a row share their axes. Time is in seconds from the start of each run.{roundsNote}"
+            : $"Time is in seconds from the start of the run.{roundsNote}";
     }
 
     private static Html RenderRow(Chart chart, string id) =>

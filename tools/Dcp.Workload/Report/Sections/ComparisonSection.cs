@@ -21,8 +21,8 @@ internal static class ComparisonSection
     {
         if (!group.IsComparison)
             return null;
-        var rounds = group.HasRounds ? " Each value is the median across rounds, with the range below it." : "";
-        var skipped = group.Runs.Any(run => run.Operations.Any(operation => operation.Skipped is null))
+        var roundsNote = group.HasRounds ? " Each value is the median across rounds, with the range below it." : "";
+        var skippedNote = group.Runs.Any(run => run.Operations.Any(operation => operation.Skipped is null))
             ? " These results come from an older version of dcp, which counted skipped transactions as taking no time."
             : "";
         return new Section(
@@ -31,7 +31,7 @@ internal static class ComparisonSection
             $"""
             <p class="note">Latencies are in milliseconds, measured by the clients. Skipped transactions are excluded.
             A difference is shown only if it is statistically significant and exceeds the variation between identical
-            runs.{rounds}{skipped}</p>
+            runs.{roundsNote}{skippedNote}</p>
             <div class="tables n{Math.Min(3, group.Targets.Count)}">{Tables.Select(table =>
                 RenderTable(group, table.Title, table.Value)
             )}</div>
@@ -40,7 +40,7 @@ internal static class ComparisonSection
         );
     }
 
-    private static Html RenderTable(RunGroup group, string title, Func<OperationResult, double> value)
+    private static Html RenderTable(RunGroup group, string title, Func<OperationResult, double> selector)
     {
         IEnumerable<string> operations = group
             .Baseline.Operations.Select(item => item.Id)
@@ -48,10 +48,10 @@ internal static class ComparisonSection
         return $"""
             <div class="wide"><table class="comparison">
             <caption>{title}</caption>
-            <thead><tr><th>Operation</th><th class="{group.Baseline.CssClass}">{group.Baseline.Label}</th>{group.Others.Select(
+            <thead><tr><th>Operation</th><th class="{group.Baseline.CssClass}">{group.Baseline.Label}</th>{group.ComparedTargets.Select(
                 RenderHeadings
             )}</tr></thead>
-            <tbody>{operations.Select(operation => RenderRow(group, operation, value))}</tbody>
+            <tbody>{operations.Select(operation => RenderRow(group, operation, selector))}</tbody>
             </table></div>
             """;
     }
@@ -59,14 +59,14 @@ internal static class ComparisonSection
     private static Html RenderHeadings(TargetRuns other) =>
         $"""<th class="{other.CssClass}">{other.Label}</th><th>Difference</th>""";
 
-    private static Html RenderRow(RunGroup group, string operation, Func<OperationResult, double> value)
+    private static Html RenderRow(RunGroup group, string operation, Func<OperationResult, double> selector)
     {
-        var before = group.Baseline.GetStats(operation, value);
+        var before = group.Baseline.GetStats(operation, selector);
         return $"""
             <tr><th scope="row">{RunGroup.GetDisplayName(operation)}</th><td>{ReportPage.RenderCell(
                 before,
                 Numbers.Short
-            )}</td>{group.Others.Select(other => RenderCells(group, other, operation, value))}</tr>
+            )}</td>{group.ComparedTargets.Select(other => RenderCells(group, other, operation, selector))}</tr>
 
             """;
     }
@@ -75,13 +75,13 @@ internal static class ComparisonSection
         RunGroup group,
         TargetRuns other,
         string operation,
-        Func<OperationResult, double> value
+        Func<OperationResult, double> selector
     )
     {
         // The maximum is a single sample, so it is too noisy to compare.
-        var change = value != MaxLatency ? group.Compare(other, operation, value) : null;
+        var change = selector != MaxLatency ? group.Compare(other, operation, selector) : null;
         return $"""
-            <td>{ReportPage.RenderCell(other.GetStats(operation, value), Numbers.Short)}</td><td class="change {ReportPage.GetCssClass(
+            <td>{ReportPage.RenderCell(other.GetStats(operation, selector), Numbers.Short)}</td><td class="change {ReportPage.GetCssClass(
                 change?.GetVerdict(isLessBetter: true) ?? Verdict.Same
             )}">{change?.DescribeTime() ?? "–"}</td>
             """;

@@ -8,18 +8,18 @@ internal static class HeaderSection
 {
     public static Html Render(RunGroup group)
     {
-        var first = group.Baseline.Rounds[0];
+        var firstRun = group.Baseline.Rounds[0];
         var busy = RunValidity.DescribeBusyMachine(group);
-        var compared = busy is null ? group.Others : [];
+        var compared = busy is null ? group.ComparedTargets : [];
         return $"""
             <header>
-            <p class="kicker">Workload <b>{group.Workload}</b> · {first.ServerVersion} · {Numbers.Time(
-                first.StartTime
+            <p class="kicker">Workload <b>{group.Workload}</b> · {firstRun.ServerVersion} · {Numbers.Time(
+                firstRun.StartTime
             )}{DescribeRounds(group)}</p>
             <h1>{Title(group)}</h1>
             <p class="note">A <b>cycle</b> is one iteration of the workload by one client: its transactions and any
             think time. Throughput is measured in cycles per second.</p>
-            {RenderAlert(busy)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, compared)}{RenderWarning(group)}{group.Others.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
+            {RenderAlert(busy)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, compared)}{RenderWarning(group)}{group.ComparedTargets.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
                 group,
                 other
             )}</div>""")}
@@ -55,11 +55,11 @@ internal static class HeaderSection
             .. group.IsComparison ? new[] { Findings.DescribeNoise(group) }.OfType<string>() : [],
         ];
 
-    private static Html RenderAlert(string? text) =>
-        text is not null
+    private static Html RenderAlert(string? format) =>
+        format is not null
             ? (Html)
                 $"""
-                    <p class="failures">{text}</p>
+                    <p class="failures">{format}</p>
 
                     """
             : Html.Empty;
@@ -73,14 +73,14 @@ internal static class HeaderSection
         if (differences.Count == 0)
             return Html.Empty;
         var isPartial = group.Runs.Any(run => run.Partial is not null);
-        var what = (group.IsComparison, isPartial) switch
+        var heading = (group.IsComparison, isPartial) switch
         {
             (true, true) => "Partial results. These runs did not do the same work, so compare them with care",
             (true, false) => "These runs did not do the same work, so compare them with care",
             _ => "Partial results. This run is incomplete",
         };
         return $"""
-            <p class="warning"><b>{what}:</b> {string.Join("; ", differences)}.</p>
+            <p class="warning"><b>{heading}:</b> {string.Join("; ", differences)}.</p>
 
             """;
     }
@@ -109,9 +109,9 @@ internal static class HeaderSection
         return tiles.OfType<Html>();
 
         Html? Tile(
-            string what,
+            string heading,
             Func<Results.RunResult, double?> metric,
-            Func<double, string> text,
+            Func<double, string> format,
             bool isTime = true,
             bool isLessBetter = true
         )
@@ -119,16 +119,16 @@ internal static class HeaderSection
             if (group.Baseline.GetStats(metric) is not { } before || other.GetStats(metric) is not { } after)
                 return null;
             var change = group.Compare(other, metric);
-            var words = isTime ? change?.DescribeTime() : change?.DescribeAmount();
+            var changeText = isTime ? change?.DescribeTime() : change?.DescribeAmount();
             return $"""
-                <div class="tile"><h3>{what}</h3>
-                <p class="pair"><span class="{group.Baseline.CssClass}">{text(
+                <div class="tile"><h3>{heading}</h3>
+                <p class="pair"><span class="{group.Baseline.CssClass}">{format(
                     before.Median
-                )}</span> <span class="arrow">→</span> <span class="{other.CssClass}">{text(after.Median)}</span></p>
-                <p class="change {ReportPage.GetCssClass(change?.GetVerdict(isLessBetter) ?? Verdict.Same)}">{words}</p>{RenderRange(
+                )}</span> <span class="arrow">→</span> <span class="{other.CssClass}">{format(after.Median)}</span></p>
+                <p class="change {ReportPage.GetCssClass(change?.GetVerdict(isLessBetter) ?? Verdict.Same)}">{changeText}</p>{RenderRange(
                     change,
                     (before, after),
-                    text
+                    format
                 )}</div>
                 """;
         }
@@ -137,15 +137,15 @@ internal static class HeaderSection
     private static Html RenderRange(
         Change? change,
         (RoundStats Before, RoundStats After) pair,
-        Func<double, string> text
+        Func<double, string> format
     )
     {
         if (change?.FormatInterval() is { } interval)
             return $"""<p class="range">95 % confidence interval {interval}</p>""";
         return pair.Before.Low >= pair.Before.High && pair.After.Low >= pair.After.High
             ? Html.Empty
-            : (Html)$"""<p class="range">range {Span(pair.Before)} → {Span(pair.After)}</p>""";
+            : (Html)$"""<p class="range">range {FormatRange(pair.Before)} → {FormatRange(pair.After)}</p>""";
 
-        string Span(RoundStats metric) => $"{text(metric.Low)}–{text(metric.High)}";
+        string FormatRange(RoundStats metric) => $"{format(metric.Low)}–{format(metric.High)}";
     }
 }

@@ -29,9 +29,9 @@ internal static class OtherMetricsSection
             )}
             {Row("First cycle (cold start), mean", run => run.First?.MeanMs, Numbers.Latency)}
             {Row("First cycle (cold start), max", run => run.First?.MaxMs, Numbers.Latency)}
-            {Row("Connect time, mean", run => Connect(run, connect => connect.MeanMs), Numbers.Latency)}
-            {Row("Connect time, p99", run => Connect(run, connect => connect.P99Ms), Numbers.Latency)}
-            {Row("Connect time, max", run => Connect(run, connect => connect.MaxMs), Numbers.Latency)}
+            {Row("Connect time, mean", run => ConnectLatency(run, connect => connect.MeanMs), Numbers.Latency)}
+            {Row("Connect time, p99", run => ConnectLatency(run, connect => connect.P99Ms), Numbers.Latency)}
+            {Row("Connect time, max", run => ConnectLatency(run, connect => connect.MaxMs), Numbers.Latency)}
             {Row("Wait for a server connection, mean", RunMetrics.WaitPerAssignmentMs, Numbers.Latency)}
             {Row("Wait for a server connection, total", run => run.PoolWait?.TotalMs, Numbers.Latency)}
             {Row(
@@ -40,7 +40,7 @@ internal static class OtherMetricsSection
                 Percent
             )}
             {Row("Pooler CPU, mean", run => RunMetrics.Mean(run, MetricTable.PoolerCpu), Percent)}
-            {Row("Load generator CPU, mean", run => RunMetrics.Mean(run, MetricTable.LoadCpu), Percent)}
+            {Row("Load generator CPU, mean", run => RunMetrics.Mean(run, MetricTable.GeneratorCpu), Percent)}
             {Row("Host CPU, mean", run => RunMetrics.Mean(run, MetricTable.HostCpu), Percent)}
             {Row(
                 "Host CPU pressure (PSI): time with a process waiting for a CPU",
@@ -63,11 +63,11 @@ internal static class OtherMetricsSection
             """
         );
 
-        Html Row(string label, Func<RunResult, double?> value, Func<double, string> text) =>
-            $"""<tr><th scope="row">{label}</th>{group.Targets.Select(target => (Html)$"<td>{ReportPage.RenderCell(target.GetStats(value), text)}</td>")}</tr>""";
+        Html Row(string label, Func<RunResult, double?> selector, Func<double, string> format) =>
+            $"""<tr><th scope="row">{label}</th>{group.Targets.Select(target => (Html)$"<td>{ReportPage.RenderCell(target.GetStats(selector), format)}</td>")}</tr>""";
     }
 
-    private static double? Connect(RunResult run, Func<OperationResult, double> value) =>
+    private static double? ConnectLatency(RunResult run, Func<OperationResult, double> value) =>
         run.Connect.Count > 0 ? value(run.Connect) : null;
 
     private static string Percent(double value) => $"{Numbers.Short(value)} %";

@@ -12,7 +12,7 @@ internal static class StatementsSection
     {
         if (!group.Targets.Any(target => target.MedianRun.Statements.Count > 0))
             return null;
-        var contention = group.IsCockroach
+        var contentionNote = group.IsCockroach
             ? "Contention is measured by the database"
             : "Contention is the time spent waiting for locks, estimated from one sample per second";
         return new Section(
@@ -22,7 +22,7 @@ internal static class StatementsSection
             <p class="note">These statistics come from the database ({(
                 group.IsCockroach ? "crdb_internal.statement_statistics" : "pg_stat_statements"
             )}).
-            Times do not include the round trip to the client. {contention}.</p>
+            Times do not include the round trip to the client. {contentionNote}.</p>
             {group.Targets.Select(RenderTable)}
             """
         );
@@ -36,7 +36,7 @@ internal static class StatementsSection
         var totalMs = run.Statements.Sum(statement => statement.TotalMs);
         var calls = run.Statements.Sum(statement => statement.Calls);
         var hiddenCount = run.Statements.Count - MaxShown;
-        var more = hiddenCount > 0 ? $" {hiddenCount} more are in the result file." : "";
+        var hiddenNote = hiddenCount > 0 ? $" {hiddenCount} more are in the result file." : "";
         return $"""
             <h3 class="run {target.CssClass}">{target.Label}</h3>
             <div class="wide"><table class="statements">
@@ -45,7 +45,7 @@ internal static class StatementsSection
             </table></div>
             <p class="summary">{Numbers.Whole(calls)} executions in {Numbers.Latency(totalMs)}, {Numbers.Latency(
                 calls > 0 ? totalMs / calls : 0
-            )} each.{more}</p>
+            )} each.{hiddenNote}</p>
             """;
     }
 

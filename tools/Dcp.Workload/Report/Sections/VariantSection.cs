@@ -80,7 +80,7 @@ internal static class VariantSection
     )
     {
         var change = VariantComparison.Compare(comparison.Variants[0], variant, target, run =>
-            TargetRuns.Find(run, operation)?.MeanMs
+            TargetRuns.FindOperation(run, operation)?.MeanMs
         );
         return (change?.DescribeTime() ?? "–", change?.GetVerdict(isLessBetter: true) ?? Verdict.Same);
     }

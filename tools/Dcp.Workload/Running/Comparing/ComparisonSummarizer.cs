@@ -33,7 +33,7 @@ internal static class ComparisonSummarizer
             Rounds = options.Rounds,
             PauseSeconds = options.Pause.TotalSeconds,
             Arguments = plan.Arguments.ToDictionary(),
-            Options = plan.Describe(),
+            Options = plan.DescribeOptions(),
             Partial = DescribePartial(runs, isInterrupted),
             Targets = Compare(options, runs),
             Control = options.HasControl
@@ -77,12 +77,13 @@ internal static class ComparisonSummarizer
 
     private static List<TargetStats> Compare(ComparisonOptions options, IReadOnlyList<ComparedRun> runs)
     {
-        var first = GetRuns(options.Targets[0]);
+        var baselineRuns = GetRuns(options.Targets[0]);
         ComparedRun[] control = [.. runs.Where(run => run.IsControl)];
         return
         [
             .. options.Targets.Select(
-                (target, index) => SummarizeTarget(target.Name, GetRuns(target), index == 0 ? NoRuns : first, control)
+                (target, index) =>
+                    SummarizeTarget(target.Name, GetRuns(target), index == 0 ? NoRuns : baselineRuns, control)
             ),
         ];
 
@@ -90,17 +91,17 @@ internal static class ComparisonSummarizer
             [.. runs.Where(run => run.Target == target.Name && !run.IsControl)];
     }
 
-    /// <param name="first">The baseline runs of the first target; empty for that target itself.</param>
+    /// <param name="baselineRuns">The baseline runs of the first target; empty for that target itself.</param>
     private static TargetStats SummarizeTarget(
         string name,
         IReadOnlyList<ComparedRun> runs,
-        IReadOnlyList<ComparedRun> first,
+        IReadOnlyList<ComparedRun> baselineRuns,
         IReadOnlyList<ComparedRun> control
     )
     {
         var included = GetIncluded(runs);
-        var before = GetIncluded(first);
-        RunResult[] identicalRuns = [.. before, .. GetIncluded(control)];
+        var baselineResults = GetIncluded(baselineRuns);
+        RunResult[] identicalRuns = [.. baselineResults, .. GetIncluded(control)];
         var firstResult = runs.Select(r => r.Result).FirstOrDefault(r => r is not null);
         return new TargetStats
         {
@@ -121,15 +122,18 @@ internal static class ComparisonSummarizer
         {
             return new OperationStats(
                 operation,
-                GetRuns(o => o.MeanMs),
-                GetRuns(o => o.P50Ms),
-                GetRuns(o => o.P95Ms),
-                GetRuns(o => o.P99Ms),
-                GetRuns(o => o.MaxMs)
+                MeasureLatency(o => o.MeanMs),
+                MeasureLatency(o => o.P50Ms),
+                MeasureLatency(o => o.P95Ms),
+                MeasureLatency(o => o.P99Ms),
+                MeasureLatency(o => o.MaxMs)
             );
 
-            MetricSummary GetRuns(Func<OperationResult, double> selector) =>
-                Measure(run => TargetRuns.Find(run, operation) is { } found ? selector(found) : null, operation)!;
+            MetricSummary MeasureLatency(Func<OperationResult, double> selector) =>
+                Measure(
+                    run => TargetRuns.FindOperation(run, operation) is { } found ? selector(found) : null,
+                    operation
+                )!;
         }
 
         MetricSummary? Measure(
@@ -138,18 +142,20 @@ internal static class ComparisonSummarizer
             bool isMoreBetter = false
         )
         {
-            var rounds = GetValues(included, selector);
-            var others = GetValues(before, selector);
-            var measured = MetricSummary.From(rounds)?.CompareWith(MetricSummary.From(others), isMoreBetter);
+            var targetValues = GetValues(included, selector);
+            var baselineValues = GetValues(baselineResults, selector);
+            var measured = MetricSummary
+                .From(targetValues)
+                ?.CompareWith(MetricSummary.From(baselineValues), isMoreBetter);
             return measured is null
                 ? null
                 : measured with
                 {
                     Change = Change.Compare(
-                        others,
-                        rounds,
+                        baselineValues,
+                        targetValues,
                         Change.GetVariation(GetValues(identicalRuns, selector)),
-                        RunGroup.HasTooFewSamples([.. before, .. included], operation) ? Doubt.Few : Doubt.None
+                        RunGroup.HasTooFewSamples([.. baselineResults, .. included], operation) ? Doubt.Few : Doubt.None
                     ),
                 };
         }

@@ -23,11 +23,11 @@ internal sealed record MetricSummary(
         RoundStats.FromValues(values) is { } stats ? new MetricSummary(stats.Median, stats.Low, stats.High) : null;
 
     /// <param name="isMoreBetter">True for throughput, false for latency.</param>
-    public MetricSummary CompareWith(MetricSummary? first, bool isMoreBetter)
+    public MetricSummary CompareWith(MetricSummary? baseline, bool isMoreBetter)
     {
-        if (first is null || first.Median == 0)
+        if (baseline is null || baseline.Median == 0)
             return this;
-        var gain = 100 * (Median - first.Median) / first.Median;
+        var gain = 100 * (Median - baseline.Median) / baseline.Median;
         return this with { ImprovementPercent = isMoreBetter ? gain : -gain };
     }
 }

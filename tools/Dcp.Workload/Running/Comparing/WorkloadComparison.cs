@@ -64,7 +64,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
     )
     {
         var name = options.Name ?? RunPlan.Create(options.CreateRunOptions(target, round)).Workload.Name;
-        var run = options.CreateRunOptions(target, round) with
+        var runOptions = options.CreateRunOptions(target, round) with
         {
             RunName = $"{name}.{target.Name}{(target.IsControl ? "-again" : "")}.r{round}",
         };
@@ -72,15 +72,17 @@ internal sealed class WorkloadComparison(TimeProvider time)
         {
             if (options.ReloadsData)
                 await new WorkloadSetup(time).ReloadAsync(
-                    run.Workload,
+                    runOptions.Workload,
                     options.Targets[0].Uri,
-                    run.Arguments,
+                    runOptions.Arguments,
                     cancellation
                 );
             await DatabaseMaintenance.RunAsync(options.Targets[0].Uri, options.Targets[0].Uri, cancellation);
-            var result = await SampledRun.RunAsync(run, options.SampleUri, progress, time, cancellation);
-            var failures = RunFailures.From(result) is { AreTooMany: true } many ? many.ToString() : null;
-            return new ComparedRun(target.Name, round, result, result.Partial ?? failures, target.IsControl);
+            var result = await SampledRun.RunAsync(runOptions, options.SampleUri, progress, time, cancellation);
+            var failureText = RunFailures.From(result) is { AreTooMany: true } runFailures
+                ? runFailures.ToString()
+                : null;
+            return new ComparedRun(target.Name, round, result, result.Partial ?? failureText, target.IsControl);
         }
         catch (ExternalFailureException e)
         {

@@ -24,13 +24,13 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _requests = [];
-    private readonly Task _serving;
-    private Func<RunSnapshot>? _run;
+    private readonly Task _acceptLoop;
+    private Func<RunSnapshot>? _getSnapshot;
 
     private MetricsEndpoint(TcpListener listener)
     {
         _listener = listener;
-        _serving = ServeAsync();
+        _acceptLoop = ServeAsync();
     }
 
     /// <param name="endPoint">A port on 127.0.0.1, or <c>address:port</c>, where <c>*</c> means all addresses.</param>
@@ -62,12 +62,12 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     }
 
     /// <summary>Switches the endpoint to this run.</summary>
-    public void SetRun(Func<RunSnapshot> run) => Volatile.Write(ref _run, run);
+    public void SetRun(Func<RunSnapshot> getSnapshot) => Volatile.Write(ref _getSnapshot, getSnapshot);
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _serving;
+        await _acceptLoop;
         _listener.Dispose();
         _stop.Dispose();
     }
@@ -102,17 +102,17 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
 
     private async Task HandleAsync(Socket socket)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        limit.CancelAfter(RequestTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        timeout.CancelAfter(RequestTimeout);
         using (socket)
         {
             try
             {
-                if (await ReadAsync(socket, limit.Token) is not { } request)
+                if (await ReadRequestLineAsync(socket, timeout.Token) is not { } request)
                     return;
-                ReadOnlyMemory<byte> task = CreateResponse(request);
-                while (!task.IsEmpty)
-                    task = task[await socket.SendAsync(task, limit.Token)..];
+                ReadOnlyMemory<byte> unsent = CreateResponse(request);
+                while (!unsent.IsEmpty)
+                    unsent = unsent[await socket.SendAsync(unsent, timeout.Token)..];
                 socket.Shutdown(SocketShutdown.Send);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
@@ -123,7 +123,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     }
 
     /// <summary>Returns the words of the request line, or null if the header is incomplete.</summary>
-    private static async Task<string[]?> ReadAsync(Socket socket, CancellationToken cancellation)
+    private static async Task<string[]?> ReadRequestLineAsync(Socket socket, CancellationToken cancellation)
     {
         var buffer = new byte[MaxRequestBytes];
         for (var length = 0; length < buffer.Length; )
@@ -145,7 +145,12 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         {
             [_, var path, "HTTP/1.1" or "HTTP/1.0"] when request[0] is "GET" or "HEAD" => path.Split('?')[0]
             == "/metrics"
-                ? ("200 OK", Volatile.Read(ref _run) is Func<RunSnapshot> run ? RunExposition.Format(run()) : "")
+                ? (
+                    "200 OK",
+                    Volatile.Read(ref _getSnapshot) is Func<RunSnapshot> getSnapshot
+                        ? RunExposition.Format(getSnapshot())
+                        : ""
+                )
                 : ("404 Not Found", "metrics are at /metrics\n"),
             [_, _, "HTTP/1.1" or "HTTP/1.0"] => ("405 Method Not Allowed", "GET and HEAD are allowed\n"),
             _ => ("400 Bad Request", "not an HTTP/1.1 request\n"),

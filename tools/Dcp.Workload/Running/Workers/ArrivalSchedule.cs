@@ -8,16 +8,16 @@ namespace Dcp.Workload.Running.Workers;
 internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random random)
 {
     private readonly Lock _gate = new();
-    private DateTimeOffset _next = start + NextInterval(rate, random);
+    private DateTimeOffset _nextDueAt = start + NextInterval(rate, random);
 
     /// <summary>Claims the next cycle. Each goes to one client, in scheduled order.</summary>
     /// <returns>The scheduled start time, which may be far in the past.</returns>
-    public DateTimeOffset Next()
+    public DateTimeOffset ClaimNext()
     {
         lock (_gate)
         {
-            var due = _next;
-            _next += NextInterval(rate, random);
+            var due = _nextDueAt;
+            _nextDueAt += NextInterval(rate, random);
             return due;
         }
     }
@@ -29,7 +29,7 @@ internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random 
     public long CountUnclaimed(DateTimeOffset end)
     {
         lock (_gate)
-            return _next >= end ? 0 : 1 + (long)((end - _next).TotalSeconds * rate);
+            return _nextDueAt >= end ? 0 : 1 + (long)((end - _nextDueAt).TotalSeconds * rate);
     }
 
     private static TimeSpan NextInterval(double rate, Random random) =>

@@ -13,20 +13,20 @@ internal sealed class ProcessLauncher : IWorkerLauncher
     /// <summary>
     /// The command that starts another instance: this executable, or <c>dotnet</c> and this assembly.
     /// </summary>
-    public static IReadOnlyList<string> Program
+    public static IReadOnlyList<string> SelfCommand
     {
         get
         {
             var program = Environment.ProcessPath
                 ?? throw new ExternalFailureException("could not find the dcp executable to start another instance");
-            var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
-            return isHost ? [program, Environment.GetCommandLineArgs()[0]] : [program];
+            var isDotnetHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
+            return isDotnetHost ? [program, Environment.GetCommandLineArgs()[0]] : [program];
         }
     }
 
     public IWorkerChannel Start(int index)
     {
-        var program = Program;
+        var program = SelfCommand;
         ProcessStartInfo info = new(program[0], [.. program.Skip(1), "workload", Verb])
         {
             RedirectStandardInput = true,

@@ -31,7 +31,7 @@ internal sealed class TransactionRunner(
         WorkloadConnection connection,
         bool isMeasured,
         TimeSpan lag,
-        CancellationToken abandon
+        CancellationToken abandonToken
     )
     {
         if (transaction.RunAsync is null)
@@ -54,13 +54,13 @@ internal sealed class TransactionRunner(
 
             if (
                 error.IsRetryable
-                && retry < (transaction.Retries ?? int.MaxValue)
+                && retry < (transaction.MaxRetries ?? int.MaxValue)
                 && policy.GetDelay(retry, random) is TimeSpan delay
             )
             {
                 if (isMeasured)
                     statistics.CountRetry();
-                await Task.Delay(delay, time, abandon);
+                await Task.Delay(delay, time, abandonToken);
                 continue;
             }
 
@@ -81,7 +81,7 @@ internal sealed class TransactionRunner(
     )
     {
         NpgsqlTransaction? databaseTransaction = null;
-        var isEnding = false;
+        var isCommitting = false;
         try
         {
             // Statements are not canceled at the end of a run, because each cancel request would add a connection to
@@ -92,7 +92,7 @@ internal sealed class TransactionRunner(
                     CancellationToken.None
                 );
             await run(connection, CancellationToken.None);
-            isEnding = true;
+            isCommitting = true;
             if (databaseTransaction is not null)
                 await databaseTransaction.CommitAsync(CancellationToken.None);
             return null;
@@ -101,7 +101,7 @@ internal sealed class TransactionRunner(
         {
             var error = DatabaseError.From(e);
             // A failed COMMIT has already rolled back.
-            return await RollBackAsync(isEnding ? null : databaseTransaction, connection) ?? error;
+            return await RollBackAsync(isCommitting ? null : databaseTransaction, connection) ?? error;
         }
         finally
         {

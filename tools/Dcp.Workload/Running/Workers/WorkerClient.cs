@@ -15,24 +15,24 @@ internal sealed class WorkerClient : IAsyncDisposable
 
     private readonly WorkerContext _context;
     private readonly Random _random;
-    private readonly IWorkloadClient _client;
+    private readonly IWorkloadClient _workloadClient;
     private readonly TransactionRunner _transactions;
     private readonly TimeSpan _rampDelay;
-    private readonly int _number;
+    private readonly int _clientNumber;
     private bool _hasRecordedCycle;
     private long? _cyclesLeft;
     private WorkloadConnection? _connection;
-    private long _closeAfter;
+    private long _closeAt;
 
     /// <param name="number">The connection's zero-based number in the whole run.</param>
     public WorkerClient(WorkerContext context, int number)
     {
         _context = context;
-        _number = number;
+        _clientNumber = number;
 
         // The workload gets its own random stream, so that retries and reconnects do not change its work.
         _random = new Random(context.GetSeed(number, 1));
-        _client = context.Run.CreateClient(number, new Random(context.GetSeed(number, 0)), context.Time);
+        _workloadClient = context.Run.CreateClient(number, new Random(context.GetSeed(number, 0)), context.Time);
         _transactions = new TransactionRunner(
             RetryPolicy.Default,
             context.Statistics,
@@ -59,14 +59,16 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// Runs until this client's cycles are done or <paramref name="stop"/> is canceled. A cycle in progress finishes
     /// first, including its retries, because dropping the slowest cycles would flatter the results.
     /// </summary>
-    /// <param name="abandon">Also interrupts retry delays. Implies <paramref name="stop"/>.</param>
-    public async Task RunAsync(CancellationToken stop, CancellationToken abandon)
+    /// <param name="abandonToken">Also interrupts retry delays. Implies <paramref name="stop"/>.</param>
+    public async Task RunAsync(CancellationToken stop, CancellationToken abandonToken)
     {
         try
         {
             if (_rampDelay > TimeSpan.Zero)
                 await Task.Delay(_rampDelay, _context.Time, stop);
-            while (!IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_number) is TimeSpan wait)
+            while (
+                !IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_clientNumber) is TimeSpan wait
+            )
             {
                 if (wait > TimeSpan.Zero)
                 {
@@ -76,7 +78,7 @@ internal sealed class WorkerClient : IAsyncDisposable
                 }
 
                 var isUsable = _connection is not null || await TryOpenAsync(stop);
-                var isLost = !isUsable || await RunCyclesAsync(_connection!, stop, abandon);
+                var isLost = !isUsable || await RunCyclesAsync(_connection!, stop, abandonToken);
                 if (isLost && !IsDone)
                     await PauseAsync(stop);
             }
@@ -106,7 +108,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         if (_context.Settings.ConnectionLifetime is TimeSpan lifetime)
         {
             var seconds = lifetime.TotalSeconds * (0.8 + (0.4 * _random.NextDouble()));
-            _closeAfter = _context.Time.GetTimestamp() + (long)(seconds * _context.Time.TimestampFrequency);
+            _closeAt = _context.Time.GetTimestamp() + (long)(seconds * _context.Time.TimestampFrequency);
         }
 
         return _connection is not null;
@@ -116,21 +118,23 @@ internal sealed class WorkerClient : IAsyncDisposable
     private async Task<bool> RunCyclesAsync(
         WorkloadConnection connection,
         CancellationToken stop,
-        CancellationToken abandon
+        CancellationToken abandonToken
     )
     {
         try
         {
-            while (!IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_number) == TimeSpan.Zero)
+            while (
+                !IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_clientNumber) == TimeSpan.Zero
+            )
             {
-                if (await RunCycleAsync(connection, stop, abandon) == TransactionOutcome.ConnectionLost)
+                if (await RunCycleAsync(connection, stop, abandonToken) == TransactionOutcome.ConnectionLost)
                 {
                     if (_context.IsMeasuring)
                         _context.Statistics.CountReconnect();
                     return true;
                 }
 
-                if (_context.Settings.ConnectionLifetime is not null && _context.Time.GetTimestamp() >= _closeAfter)
+                if (_context.Settings.ConnectionLifetime is not null && _context.Time.GetTimestamp() >= _closeAt)
                     break;
             }
 
@@ -146,30 +150,35 @@ internal sealed class WorkerClient : IAsyncDisposable
     private async Task<TransactionOutcome> RunCycleAsync(
         WorkloadConnection connection,
         CancellationToken stop,
-        CancellationToken abandon
+        CancellationToken abandonToken
     )
     {
         if (await WaitForCycleStartAsync(stop) is not var (startedAt, isMeasured, lag))
             return TransactionOutcome.Succeeded;
-        var transactions = await _client.NextCycleAsync(stop);
+        var transactions = await _workloadClient.NextCycleAsync(stop);
         if (isMeasured)
             _cyclesLeft--;
-        var cycle = TransactionOutcome.Succeeded;
+        var cycleOutcome = TransactionOutcome.Succeeded;
         foreach (var step in transactions)
         {
             var transaction =
-                cycle == TransactionOutcome.Failed && step.SkipsAfterFailure ? step with { RunAsync = null } : step;
-            var outcome = await _transactions.RunAsync(transaction, connection, isMeasured, lag, abandon);
+                cycleOutcome == TransactionOutcome.Failed && step.SkipsAfterFailure
+                    ? step with
+                    {
+                        RunAsync = null,
+                    }
+                    : step;
+            var outcome = await _transactions.RunAsync(transaction, connection, isMeasured, lag, abandonToken);
             if (outcome == TransactionOutcome.ConnectionLost)
                 return outcome;
             if (outcome == TransactionOutcome.Failed)
-                cycle = outcome;
+                cycleOutcome = outcome;
         }
 
-        if (cycle == TransactionOutcome.Succeeded)
+        if (cycleOutcome == TransactionOutcome.Succeeded)
             Record(_context.Time.GetElapsedTime(startedAt), isMeasured);
         _context.RecordSuccess();
-        return cycle;
+        return cycleOutcome;
     }
 
     /// <summary>A client's first cycle is recorded separately, even during the warm-up.</summary>
@@ -194,7 +203,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         if (_context.GetArrivals(_context.Time.GetUtcNow()) is not var (arrivals, end))
             return (_context.Time.GetTimestamp(), _context.IsMeasuring, TimeSpan.Zero);
 
-        var due = arrivals.Next();
+        var due = arrivals.ClaimNext();
         if (due >= end)
         {
             await Task.Delay(end - _context.Time.GetUtcNow() + TimeSpan.FromMilliseconds(1), _context.Time, stop);
@@ -204,9 +213,9 @@ internal sealed class WorkerClient : IAsyncDisposable
         var isMeasured = _context.IsMeasured(due);
 
         // Timers have millisecond resolution, so shorter waits are skipped.
-        var left = due - _context.Time.GetUtcNow();
-        if (left >= TimeSpan.FromMilliseconds(1))
-            await Task.Delay(left, _context.Time, stop);
+        var timeUntilDue = due - _context.Time.GetUtcNow();
+        if (timeUntilDue >= TimeSpan.FromMilliseconds(1))
+            await Task.Delay(timeUntilDue, _context.Time, stop);
         var lag = _context.Time.GetUtcNow() - due;
         if (lag < TimeSpan.Zero)
             lag = TimeSpan.Zero;

@@ -18,13 +18,13 @@ internal sealed class WorkerCommands : IDisposable
     private WorkerCommands(TextReader input) => _input = input;
 
     /// <summary>Completes when the clients may connect. Canceled if the run ends first.</summary>
-    public Task Open => _open.Task;
+    public Task OpenRequested => _open.Task;
 
     /// <summary>The start time of the cycles. Canceled if the run ends first.</summary>
-    public Task<DateTimeOffset> Start => _start.Task;
+    public Task<DateTimeOffset> StartTime => _start.Task;
 
     /// <summary>Canceled when the run should stop.</summary>
-    public CancellationToken Stop => _stop.Token;
+    public CancellationToken StopToken => _stop.Token;
 
     public static WorkerCommands Listen(TextReader input)
     {

@@ -22,9 +22,9 @@ internal sealed class WorkerContext(
     /// </summary>
     private static readonly TimeSpan InitialConnectTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly CancellationTokenSource _failed = new();
-    private readonly SemaphoreSlim _opening = new(Math.Max(1, settings.OpeningAtOnce / settings.Workers));
-    private long _lastSuccess = time.GetTimestamp();
+    private readonly CancellationTokenSource _failureSource = new();
+    private readonly SemaphoreSlim _connectSlots = new(Math.Max(1, settings.OpeningAtOnce / settings.Workers));
+    private long _lastSuccessAt = time.GetTimestamp();
     private bool _hasStarted;
     private string? _failure;
 
@@ -34,7 +34,11 @@ internal sealed class WorkerContext(
     public DateTimeOffset MeasuredFrom { get; private set; } = DateTimeOffset.MaxValue;
 
     /// <summary>The arrival schedule for each period with a target rate; empty if there is no rate.</summary>
-    private IReadOnlyList<(DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)> Rates { get; set; } = [];
+    private IReadOnlyList<(
+        DateTimeOffset From,
+        DateTimeOffset To,
+        ArrivalSchedule Arrivals
+    )> RatePeriods { get; set; } = [];
 
     /// <summary>The time when new cycles were stopped; null while running, or if all cycles completed.</summary>
     public DateTimeOffset? EndedAt { get; private set; }
@@ -45,7 +49,7 @@ internal sealed class WorkerContext(
 
     public TimeProvider Time => time;
 
-    public CancellationToken Failed => _failed.Token;
+    public CancellationToken FailureToken => _failureSource.Token;
 
     /// <summary>The reason why the run failed; null if it has not.</summary>
     public string? Failure => Volatile.Read(ref _failure);
@@ -57,23 +61,24 @@ internal sealed class WorkerContext(
     public bool IsMeasured(DateTimeOffset startedAt) => settings.WarmUp == TimeSpan.Zero || startedAt >= MeasuredFrom;
 
     /// <summary>Number of cycles for the given client; null for no limit.</summary>
-    public long? GetQuota(int number) =>
-        settings.Iterations is long all
-            ? (all / settings.Connections) + (number < all % settings.Connections ? 1 : 0)
+    public long? GetQuota(int clientNumber) =>
+        settings.Iterations is long totalCycles
+            ? (totalCycles / settings.Connections) + (clientNumber < totalCycles % settings.Connections ? 1 : 0)
             : null;
 
     /// <summary>A client's random seed. It depends on the run's seed, but not on the number of workers.</summary>
     /// <param name="stream">Distinguishes the random streams of one client.</param>
-    public int GetSeed(int number, int stream) => unchecked((((settings.Seed * 397) ^ (number * 7919)) * 31) + stream);
+    public int GetSeed(int clientNumber, int stream) =>
+        unchecked((((settings.Seed * 397) ^ (clientNumber * 7919)) * 31) + stream);
 
     /// <summary>The client's start time relative to the start of the run.</summary>
-    public TimeSpan GetRampDelay(int number) => settings.Ramp * ((double)number / settings.Connections);
+    public TimeSpan GetRampDelay(int clientNumber) => settings.Ramp * ((double)clientNumber / settings.Connections);
 
     /// <summary>Marks the start of the cycles. Called before any client runs.</summary>
     public void Begin(DateTimeOffset start)
     {
         MeasuredFrom = start + settings.WarmUp;
-        Rates = [.. CreateRates(start)];
+        RatePeriods = [.. CreateRates(start)];
         _hasStarted = true;
         RecordSuccess();
     }
@@ -81,7 +86,7 @@ internal sealed class WorkerContext(
     /// <summary>The current arrival schedule and its end; null if the rate is unlimited.</summary>
     public (ArrivalSchedule Arrivals, DateTimeOffset To)? GetArrivals(DateTimeOffset now)
     {
-        foreach (var (from, to, arrivals) in Rates)
+        foreach (var (from, to, arrivals) in RatePeriods)
         {
             if (now >= from && now < to)
                 return (arrivals, to);
@@ -92,18 +97,18 @@ internal sealed class WorkerContext(
 
     /// <summary>Number of cycles that were scheduled before the end but never found a free client.</summary>
     public long CountUnstarted(DateTimeOffset end) =>
-        Rates.Sum(rate => rate.Arrivals.CountUnclaimed(rate.To < end ? rate.To : end));
+        RatePeriods.Sum(rate => rate.Arrivals.CountUnclaimed(rate.To < end ? rate.To : end));
 
     /// <summary>Time until the schedule activates a client: zero while it is active, and null if it is done.</summary>
-    public TimeSpan? GetTimeUntilActive(int number)
+    public TimeSpan? GetTimeUntilActive(int clientNumber)
     {
         if (settings.Schedule.Count == 0)
             return TimeSpan.Zero;
-        var now = time.GetUtcNow() - MeasuredFrom;
-        foreach (var (from, to) in LoadSchedule.GetActiveIntervals(settings.Schedule, number))
+        var elapsed = time.GetUtcNow() - MeasuredFrom;
+        foreach (var (from, to) in LoadSchedule.GetActiveIntervals(settings.Schedule, clientNumber))
         {
-            if (now < to)
-                return now < from ? from - now : TimeSpan.Zero;
+            if (elapsed < to)
+                return elapsed < from ? from - elapsed : TimeSpan.Zero;
         }
 
         return null;
@@ -113,20 +118,20 @@ internal sealed class WorkerContext(
     public void End(DateTimeOffset now) => EndedAt = now;
 
     /// <summary>Records a success, which shows that the database is reachable.</summary>
-    public void RecordSuccess() => Volatile.Write(ref _lastSuccess, time.GetTimestamp());
+    public void RecordSuccess() => Volatile.Write(ref _lastSuccessAt, time.GetTimestamp());
 
     /// <summary>Fails this worker and with it the whole run. The first reason wins.</summary>
     public void Fail(string reason)
     {
         if (Interlocked.CompareExchange(ref _failure, reason, null) is null)
-            _failed.Cancel();
+            _failureSource.Cancel();
     }
 
     /// <summary>Waits for a turn to connect, then opens a connection and times it.</summary>
     /// <returns>Null if the attempt failed, which is counted as an error.</returns>
     public async Task<WorkloadConnection?> TryOpenAsync(CancellationToken stop)
     {
-        await _opening.WaitAsync(stop);
+        await _connectSlots.WaitAsync(stop);
         try
         {
             var startedAt = time.GetTimestamp();
@@ -143,21 +148,21 @@ internal sealed class WorkerContext(
         }
         finally
         {
-            _opening.Release();
+            _connectSlots.Release();
         }
     }
 
     public void Dispose()
     {
-        _failed.Dispose();
-        _opening.Dispose();
+        _failureSource.Dispose();
+        _connectSlots.Dispose();
     }
 
     private void RecordConnectError(DatabaseError error)
     {
         statistics.Errors.Add(OperationNames.Connect, error);
         var limit = _hasStarted ? UnreachableTimeout : InitialConnectTimeout;
-        if (time.GetElapsedTime(Volatile.Read(ref _lastSuccess)) <= limit)
+        if (time.GetElapsedTime(Volatile.Read(ref _lastSuccessAt)) <= limit)
             return;
         Fail(
             _hasStarted
@@ -182,7 +187,7 @@ internal sealed class WorkerContext(
             start = end;
         }
 
-        ArrivalSchedule Create(double cycles, DateTimeOffset from, int stream) =>
-            new(cycles * share, from, new Random(GetSeed(settings.Index, stream)));
+        ArrivalSchedule Create(double cyclesPerSecond, DateTimeOffset from, int stream) =>
+            new(cyclesPerSecond * share, from, new Random(GetSeed(settings.Index, stream)));
     }
 }

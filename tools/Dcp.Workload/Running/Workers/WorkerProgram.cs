@@ -56,7 +56,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         for (var number = settings.Index; number < settings.Connections; number += settings.Workers)
             clients.Add(new WorkerClient(context, number));
         if (await OpenAsync(clients, context, commands))
-            await RunAsync(clients, context, commands.Stop);
+            await RunAsync(clients, context, commands.StopToken);
     }
 
     private static async Task<IWorkloadRun> ProbeAsync(
@@ -82,23 +82,23 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     /// <returns>False if the run ended before its start.</returns>
     private async Task<bool> OpenAsync(List<WorkerClient> clients, WorkerContext context, WorkerCommands commands)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(commands.Stop, context.Failed);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(commands.StopToken, context.FailureToken);
         try
         {
             // Wait for all workers. Otherwise these clients could take the last connection, which another worker needs
             // for its probe.
             await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
-            await commands.Open;
+            await commands.OpenRequested;
             if (context.Settings.OpensFirst)
             {
-                var opening = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));
-                while (!await CompletesWithinAsync(opening, ReportInterval))
+                var openTask = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));
+                while (!await CompletesWithinAsync(openTask, ReportInterval))
                     await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
-                await opening;
+                await openTask;
             }
 
             await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart) with { Opened = true });
-            context.Begin(await commands.Start);
+            context.Begin(await commands.StartTime);
             return true;
         }
         catch (OperationCanceledException)
@@ -116,32 +116,32 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         }
     }
 
-    private async Task RunAsync(List<WorkerClient> clients, WorkerContext context, CancellationToken interrupted)
+    private async Task RunAsync(List<WorkerClient> clients, WorkerContext context, CancellationToken interruptToken)
     {
         var settings = context.Settings;
         using var deadline = settings.Duration is TimeSpan duration
             ? new CancellationTokenSource(Max(context.MeasuredFrom + duration - time.GetUtcNow(), TimeSpan.Zero), time)
             : new CancellationTokenSource();
-        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(interrupted, context.Failed);
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(interruptToken, context.FailureToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(abandon.Token, deadline.Token);
-        Task[] running =
+        Task[] clientTasks =
         [
             .. clients.Select(client =>
                 Task.Run(() => client.RunAsync(stop.Token, abandon.Token), CancellationToken.None)
             ),
         ];
-        var ended = WaitForEndAsync(Task.WhenAll(running), settings, interrupted, stop.Token);
-        using var ending = stop.Token.Register(() => context.End(time.GetUtcNow()));
-        using CancellationTokenSource finished = new();
-        var timers = TimerDelayMonitor.RunAsync(context, finished.Token);
-        var second = await ReportUntilAsync(ended, context);
-        await ended;
-        await finished.CancelAsync();
-        await timers;
-        var unfinished = running.Count(c => !c.IsCompleted);
+        var endTask = WaitForEndAsync(Task.WhenAll(clientTasks), settings, interruptToken, stop.Token);
+        using var stopRegistration = stop.Token.Register(() => context.End(time.GetUtcNow()));
+        using CancellationTokenSource monitorStop = new();
+        var monitorTask = TimerDelayMonitor.RunAsync(context, monitorStop.Token);
+        var second = await ReportUntilAsync(endTask, context);
+        await endTask;
+        await monitorStop.CancelAsync();
+        await monitorTask;
+        var unfinished = clientTasks.Count(c => !c.IsCompleted);
         if (unfinished > 0)
             context.Statistics.Errors.Add(
-                new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, unfinished, UnfinishedMessage)
+                new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, unfinished, UnfinishedMessage)
             );
         CountUnstarted(context);
         await WriteAsync(context.Statistics.Drain(second) with { Failure = context.Failure, Final = true });
@@ -155,24 +155,24 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     {
         if (context.EndedAt is DateTimeOffset end && context.CountUnstarted(end) is long count and > 0)
             context.Statistics.Errors.Add(
-                new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, count, UnstartedMessage)
+                new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, count, UnstartedMessage)
             );
     }
 
     /// <summary>Waits until the clients finish or their grace period expires.</summary>
     private async Task WaitForEndAsync(
-        Task all,
+        Task allClients,
         WorkerSettings settings,
-        CancellationToken interrupted,
+        CancellationToken interruptToken,
         CancellationToken stop
     )
     {
-        await WaitOrCancelAsync(all, stop);
+        await WaitOrCancelAsync(allClients, stop);
         using CancellationTokenSource grace = new(settings.Grace, time);
-        using var onInterrupt = interrupted.Register(() => grace.CancelAfter(settings.InterruptGrace));
-        await WaitOrCancelAsync(all, grace.Token);
-        if (all.IsCompleted)
-            await all;
+        using var onInterrupt = interruptToken.Register(() => grace.CancelAfter(settings.InterruptGrace));
+        await WaitOrCancelAsync(allClients, grace.Token);
+        if (allClients.IsCompleted)
+            await allClients;
     }
 
     private static async Task WaitOrCancelAsync(Task task, CancellationToken cancellation)
@@ -184,24 +184,25 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
 
     /// <summary>Sends a report every second during the warm-up and the run.</summary>
     /// <returns>The second in which the run ended, which has not been reported yet.</returns>
-    private async Task<int> ReportUntilAsync(Task ended, WorkerContext context)
+    private async Task<int> ReportUntilAsync(Task endTask, WorkerContext context)
     {
         for (var second = -(int)Math.Ceiling(context.Settings.WarmUp / ReportInterval); ; second++)
         {
-            var left = context.MeasuredFrom + (ReportInterval * (second + 1)) - time.GetUtcNow();
-            var hasEnded = left > TimeSpan.Zero ? await CompletesWithinAsync(ended, left) : ended.IsCompleted;
-            var reported = Math.Max(second, WorkerReport.BeforeStart);
+            var remaining = context.MeasuredFrom + (ReportInterval * (second + 1)) - time.GetUtcNow();
+            var hasEnded =
+                remaining > TimeSpan.Zero ? await CompletesWithinAsync(endTask, remaining) : endTask.IsCompleted;
+            var reportedSecond = Math.Max(second, WorkerReport.BeforeStart);
             if (hasEnded)
-                return reported;
-            await WriteAsync(context.Statistics.Drain(reported));
+                return reportedSecond;
+            await WriteAsync(context.Statistics.Drain(reportedSecond));
         }
     }
 
     private async Task<bool> CompletesWithinAsync(Task task, TimeSpan limit)
     {
-        using CancellationTokenSource waiting = new();
-        await Task.WhenAny(task, Task.Delay(limit, time, waiting.Token));
-        await waiting.CancelAsync();
+        using CancellationTokenSource delaySource = new();
+        await Task.WhenAny(task, Task.Delay(limit, time, delaySource.Token));
+        await delaySource.CancelAsync();
         return task.IsCompleted;
     }
 

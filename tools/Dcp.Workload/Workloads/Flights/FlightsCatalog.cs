@@ -3,11 +3,13 @@ using Npgsql;
 
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>The IDs that generate, update and lookup choose from: the small tables and a set of hot flights.</summary>
+/// <summary>
+/// The IDs that the generate, update and lookup operations choose from: the small tables and a set of hot flights.
+/// </summary>
 internal sealed class FlightsCatalog
 {
     /// <summary>Few enough for the rows to be hot, but enough that updates do not serialize.</summary>
-    private const int HotFlights = 10_000;
+    private const int HotFlightCount = 10_000;
 
     private FlightsCatalog(Guid[] airlines, Guid[] airports, Guid[] planes, Guid[] flights)
     {
@@ -31,7 +33,7 @@ internal sealed class FlightsCatalog
             await IdsAsync("SELECT airline_id FROM airlines"),
             await IdsAsync("SELECT airport_id FROM airports"),
             await IdsAsync("SELECT plane_id FROM planes"),
-            await IdsAsync($"SELECT flight_id FROM flights LIMIT {HotFlights}")
+            await IdsAsync($"SELECT flight_id FROM flights LIMIT {HotFlightCount}")
         );
 
         async Task<Guid[]> IdsAsync(string sql) =>

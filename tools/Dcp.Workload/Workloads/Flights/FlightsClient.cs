@@ -7,7 +7,7 @@ internal sealed class FlightsClient : IWorkloadClient
 {
     private readonly FlightsRun _run;
     private readonly Random _random;
-    private readonly Random _mix;
+    private readonly Random _mixRandom;
     private readonly TimeProvider _time;
     private readonly (int Frequency, WorkloadTransaction Transaction)[] _steps;
     private readonly WorkloadTransaction[] _cycle;
@@ -21,7 +21,7 @@ internal sealed class FlightsClient : IWorkloadClient
 
         // A transaction consumes a varying number of random values, depending on the data and on retries. The
         // transaction mix has its own generator so that it stays reproducible.
-        _mix = new Random(random.Next());
+        _mixRandom = new Random(random.Next());
         _time = time;
         _batchSize = run.Arguments.GetInt(FlightsArguments.BatchSize);
         _delayMs = run.Arguments.GetInt(FlightsArguments.Delay);
@@ -72,19 +72,23 @@ internal sealed class FlightsClient : IWorkloadClient
     public async ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         if (_delayMs > 0)
-            await Task.Delay(TimeSpan.FromMilliseconds(_delayMs * (0.75 + (_mix.NextDouble() / 2))), _time, stop);
+            await Task.Delay(TimeSpan.FromMilliseconds(_delayMs * (0.75 + (_mixRandom.NextDouble() / 2))), _time, stop);
         for (var i = 0; i < _steps.Length; i++)
         {
             var transaction = _steps[i].Transaction;
-            _cycle[i] = _mix.Next(100) < _steps[i].Frequency ? transaction : transaction with { RunAsync = null };
+            _cycle[i] = _mixRandom.Next(100) < _steps[i].Frequency ? transaction : transaction with { RunAsync = null };
         }
 
         return _cycle;
     }
 
-    private (int Frequency, WorkloadTransaction Transaction) Step(string name, string frequency, Statement update) =>
+    private (int Frequency, WorkloadTransaction Transaction) Step(
+        string name,
+        string frequencyArgument,
+        Statement update
+    ) =>
         (
-            _run.Arguments.GetInt(frequency),
+            _run.Arguments.GetInt(frequencyArgument),
             new WorkloadTransaction(
                 name,
                 (connection, cancellation) => UpdateAsync(connection, update, cancellation),
@@ -95,9 +99,9 @@ internal sealed class FlightsClient : IWorkloadClient
     private async Task UpdateAsync(WorkloadConnection connection, Statement update, CancellationToken cancellation)
     {
         var select = await connection.GetCommandAsync(_run.Statements.SelectFlights, cancellation);
-        select.Set<long>(0, _batchSize).Set(1, _random.NextInt64(Math.Max(1, _run.Rows / 10)));
+        select.SetParameter<long>(0, _batchSize).SetParameter(1, _random.NextInt64(Math.Max(1, _run.FlightCount / 10)));
         var ids = await select.ReadIdsAsync(cancellation);
         var command = await connection.GetCommandAsync(update, cancellation);
-        await command.Set(0, ids).ExecuteNonQueryAsync(cancellation);
+        await command.SetParameter(0, ids).ExecuteNonQueryAsync(cancellation);
     }
 }

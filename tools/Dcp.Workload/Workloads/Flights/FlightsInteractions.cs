@@ -24,15 +24,15 @@ internal sealed class FlightsInteractions(
         var departure = Now().AddMinutes(random.Next(7 * 24 * 60));
         var terminal = Terminals[random.Next(Terminals.Length)];
         command
-            .Set(0, Pick(catalog.Airlines))
-            .Set(1, Pick(catalog.Planes))
-            .Set(2, catalog.Airports[from])
-            .Set(3, catalog.Airports[to])
-            .Set(4, departure)
-            .Set(5, departure.AddMinutes(random.Next(60, 480)))
-            .Set(6, $"{Terminals[random.Next(Terminals.Length)]}{random.Next(1, 10_000):0000}")
-            .Set(7, NextGate(terminal))
-            .Set(8, terminal.ToString());
+            .SetParameter(0, Pick(catalog.Airlines))
+            .SetParameter(1, Pick(catalog.Planes))
+            .SetParameter(2, catalog.Airports[from])
+            .SetParameter(3, catalog.Airports[to])
+            .SetParameter(4, departure)
+            .SetParameter(5, departure.AddMinutes(random.Next(60, 480)))
+            .SetParameter(6, $"{Terminals[random.Next(Terminals.Length)]}{random.Next(1, 10_000):0000}")
+            .SetParameter(7, NextGate(terminal))
+            .SetParameter(8, terminal.ToString());
         await command.ExecuteNonQueryAsync(cancellation);
     }
 
@@ -44,7 +44,7 @@ internal sealed class FlightsInteractions(
         var id = Pick(catalog.Flights);
         var select = await connection.GetCommandAsync(statements.LockFlight, cancellation);
         var found = await select
-            .Set(0, id)
+            .SetParameter(0, id)
             .ReadAsync(
                 row => new FlightRow(
                     row.GetGuid(0),
@@ -60,12 +60,12 @@ internal sealed class FlightsInteractions(
         var row = Change(before);
         var update = await connection.GetCommandAsync(statements.WriteFlight, cancellation);
         update
-            .Set(0, id)
-            .Set(1, row.Plane)
-            .Set(2, row.Phase)
-            .Set(3, row.Gate)
-            .Set(4, row.Departure)
-            .Set(5, row.Arrival);
+            .SetParameter(0, id)
+            .SetParameter(1, row.Plane)
+            .SetParameter(2, row.Phase)
+            .SetParameter(3, row.Gate)
+            .SetParameter(4, row.Departure)
+            .SetParameter(5, row.Arrival);
         await update.ExecuteNonQueryAsync(cancellation);
     }
 
@@ -73,7 +73,7 @@ internal sealed class FlightsInteractions(
     public async Task LookupAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.GetCommandAsync(statements.SelectFlight, cancellation);
-        await command.Set(0, Pick(catalog.Flights)).ExecuteNonQueryAsync(cancellation);
+        await command.SetParameter(0, Pick(catalog.Flights)).ExecuteNonQueryAsync(cancellation);
     }
 
     /// <summary>
@@ -83,7 +83,11 @@ internal sealed class FlightsInteractions(
     {
         var command = await connection.GetCommandAsync(statements.SelectRoute, cancellation);
         var from = Now().AddMinutes(random.Next(24 * 60));
-        command.Set(0, Pick(catalog.Airports)).Set(1, Pick(catalog.Airports)).Set(2, from).Set(3, from.AddHours(6));
+        command
+            .SetParameter(0, Pick(catalog.Airports))
+            .SetParameter(1, Pick(catalog.Airports))
+            .SetParameter(2, from)
+            .SetParameter(3, from.AddHours(6));
         await command.ExecuteNonQueryAsync(cancellation);
     }
 
@@ -92,8 +96,8 @@ internal sealed class FlightsInteractions(
         switch (random.Next(4))
         {
             case 0:
-                var moved = TimeSpan.FromMinutes(random.Next(5, 61) * (random.Next(2) == 0 ? -1 : 1));
-                return row with { Departure = row.Departure + moved, Arrival = row.Arrival + moved };
+                var shift = TimeSpan.FromMinutes(random.Next(5, 61) * (random.Next(2) == 0 ? -1 : 1));
+                return row with { Departure = row.Departure + shift, Arrival = row.Arrival + shift };
             case 1:
                 return row with { Gate = NextGate(row.Gate?[0] ?? Terminals[random.Next(Terminals.Length)]) };
             case 2:

@@ -1,23 +1,23 @@
 namespace Dcp.Workload.Workloads.Flights;
 
-/// <summary>State shared by a process's clients: arguments, statements and facts about the data.</summary>
-/// <param name="rows">The estimated number of flights.</param>
+/// <summary>State shared by a process's clients: arguments, statements, and the data's size and IDs.</summary>
+/// <param name="flightCount">The estimated number of flights.</param>
 /// <param name="catalog">Null if no enabled interaction needs it.</param>
 internal sealed class FlightsRun(
     WorkloadArguments arguments,
-    long rows,
+    long flightCount,
     FlightsStatements statements,
     FlightsCatalog? catalog
 ) : IWorkloadRun
 {
     public WorkloadArguments Arguments => arguments;
 
-    public long Rows => rows;
+    public long FlightCount => flightCount;
 
     public FlightsStatements Statements => statements;
 
     public FlightsCatalog? Catalog => catalog;
 
-    public IWorkloadClient CreateClient(int number, Random random, TimeProvider time) =>
+    public IWorkloadClient CreateClient(int clientNumber, Random random, TimeProvider time) =>
         new FlightsClient(this, random, time);
 }

@@ -18,21 +18,21 @@ internal static class FlightsSchema
     public static IEnumerable<string> Create(Dialect dialect)
     {
         var isCockroach = dialect == Dialect.CockroachDb;
-        var text = isCockroach ? "STRING" : "TEXT";
-        var key = isCockroach ? " PRIMARY KEY" : " NOT NULL";
-        var flight = isCockroach ? " PRIMARY KEY REFERENCES flights (flight_id)" : " NOT NULL";
+        var textType = isCockroach ? "STRING" : "TEXT";
+        var keyConstraint = isCockroach ? " PRIMARY KEY" : " NOT NULL";
+        var flightConstraint = isCockroach ? " PRIMARY KEY REFERENCES flights (flight_id)" : " NOT NULL";
         string Reference(string target) => isCockroach ? $" NOT NULL REFERENCES {target}" : " NOT NULL";
 
-        yield return $"CREATE TABLE airlines (airline_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), name {text} NOT NULL)";
+        yield return $"CREATE TABLE airlines (airline_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), name {textType} NOT NULL)";
         yield return $"""
             CREATE TABLE airports (
-                airport_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), airport_code {text} NOT NULL UNIQUE,
-                name {text} NOT NULL, city {text} NOT NULL, country {text} NOT NULL)
+                airport_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), airport_code {textType} NOT NULL UNIQUE,
+                name {textType} NOT NULL, city {textType} NOT NULL, country {textType} NOT NULL)
             """;
-        yield return $"CREATE TABLE planes (plane_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), model {text} NOT NULL, capacity INT NOT NULL)";
+        yield return $"CREATE TABLE planes (plane_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), model {textType} NOT NULL, capacity INT NOT NULL)";
         yield return $"""
             CREATE TABLE flights (
-                flight_id UUID{key} DEFAULT gen_random_uuid(),
+                flight_id UUID{keyConstraint} DEFAULT gen_random_uuid(),
                 airline_id UUID{Reference("airlines (airline_id)")},
                 plane_id UUID{Reference("planes (plane_id)")},
                 departure_airport UUID{Reference("airports (airport_id)")},
@@ -40,14 +40,14 @@ internal static class FlightsSchema
                 scheduled_departure TIMESTAMPTZ NOT NULL,
                 scheduled_arrival TIMESTAMPTZ NOT NULL,
                 updated_at TIMESTAMPTZ NOT NULL DEFAULT now(),
-                flight_number {text},
-                phase {text} NOT NULL DEFAULT 'SCHEDULED',
-                gate {text},
-                terminal {text})
+                flight_number {textType},
+                phase {textType} NOT NULL DEFAULT 'SCHEDULED',
+                gate {textType},
+                terminal {textType})
             """;
-        yield return $"CREATE TABLE flight_status (flight_id UUID{flight}, status {text} NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
-        yield return $"CREATE TABLE seat_inventory (flight_id UUID{flight}, seats_available INT NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
-        yield return $"CREATE TABLE flight_prices (flight_id UUID{flight}, price_usd DECIMAL NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
+        yield return $"CREATE TABLE flight_status (flight_id UUID{flightConstraint}, status {textType} NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
+        yield return $"CREATE TABLE seat_inventory (flight_id UUID{flightConstraint}, seats_available INT NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
+        yield return $"CREATE TABLE flight_prices (flight_id UUID{flightConstraint}, price_usd DECIMAL NOT NULL, updated_at TIMESTAMPTZ NOT NULL DEFAULT now())";
     }
 
     /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>

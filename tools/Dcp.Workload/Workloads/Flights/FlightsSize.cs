@@ -10,7 +10,7 @@ internal static class FlightsSize
     private const string CockroachDbEstimate =
         "SELECT row_count::INT8 FROM [SHOW STATISTICS FOR TABLE flights] ORDER BY created DESC LIMIT 1";
 
-    private const string Count = "SELECT count(*) FROM flights";
+    private const string CountSql = "SELECT count(*) FROM flights";
 
     /// <exception cref="PostgresException">The table does not exist (42P01).</exception>
     public static async Task<long> EstimateAsync(
@@ -19,10 +19,10 @@ internal static class FlightsSize
         CancellationToken cancellation
     )
     {
-        var estimate = dialect == Dialect.CockroachDb ? CockroachDbEstimate : PostgreSqlEstimate;
-        var rows = await connection.QueryScalarAsync<long>(estimate, cancellation);
+        var estimateSql = dialect == Dialect.CockroachDb ? CockroachDbEstimate : PostgreSqlEstimate;
+        var rows = await connection.QueryScalarAsync<long>(estimateSql, cancellation);
 
         // Count the rows if there are no statistics yet.
-        return rows > 0 ? rows : await connection.QueryScalarAsync<long>(Count, cancellation);
+        return rows > 0 ? rows : await connection.QueryScalarAsync<long>(CountSql, cancellation);
     }
 }

@@ -42,7 +42,7 @@ internal sealed class FlightsStatements
                 updated_at = now()
             WHERE flight_id = ANY($1)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
 
     public Statement UpdateStatus { get; } =
@@ -52,7 +52,7 @@ internal sealed class FlightsStatements
             SET status = (ARRAY['on_time', 'delayed', 'cancelled'])[1 + floor(3 * random())::INT], updated_at = now()
             WHERE flight_id = ANY($1)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
 
     /// <summary>Each update adds 2.5% to the seat count on average, so a cap prevents overflow in long runs.</summary>
@@ -63,7 +63,7 @@ internal sealed class FlightsStatements
             SET seats_available = least(round(seats_available::FLOAT8 * (1 + (random() - 0.25) / 10)), 1000000000)::INT, updated_at = now()
             WHERE flight_id = ANY($1)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
 
     public Statement UpdatePrice { get; } =
@@ -73,7 +73,7 @@ internal sealed class FlightsStatements
             SET price_usd = round(price_usd * (1 + (random() - 0.5) / 10)::DECIMAL, 2), updated_at = now()
             WHERE flight_id = ANY($1)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
 
     public Statement InsertFlight { get; } =
@@ -95,12 +95,12 @@ internal sealed class FlightsStatements
                 RETURNING flight_id)
             SELECT flight_id FROM f
             """,
-            Statement.Id,
-            Statement.Id,
-            Statement.Id,
-            Statement.Id,
-            Statement.Time,
-            Statement.Time,
+            Statement.Uuid,
+            Statement.Uuid,
+            Statement.Uuid,
+            Statement.Uuid,
+            Statement.Timestamp,
+            Statement.Timestamp,
             Statement.Text,
             Statement.Text,
             Statement.Text
@@ -109,7 +109,7 @@ internal sealed class FlightsStatements
     public Statement LockFlight { get; } =
         new(
             "SELECT plane_id, phase, gate, scheduled_departure, scheduled_arrival FROM flights WHERE flight_id = $1 FOR UPDATE",
-            Statement.Id
+            Statement.Uuid
         );
 
     public Statement WriteFlight { get; } =
@@ -119,12 +119,12 @@ internal sealed class FlightsStatements
             SET plane_id = $2, phase = $3, gate = $4, scheduled_departure = $5, scheduled_arrival = $6, updated_at = now()
             WHERE flight_id = $1
             """,
-            Statement.Id,
-            Statement.Id,
+            Statement.Uuid,
+            Statement.Uuid,
             Statement.Text,
             Statement.Text,
-            Statement.Time,
-            Statement.Time
+            Statement.Timestamp,
+            Statement.Timestamp
         );
 
     public Statement SelectFlight { get; } =
@@ -137,7 +137,7 @@ internal sealed class FlightsStatements
             JOIN flight_prices AS r ON r.flight_id = f.flight_id
             WHERE f.flight_id = $1
             """,
-            Statement.Id
+            Statement.Uuid
         );
 
     public Statement SelectRoute { get; } =
@@ -148,9 +148,9 @@ internal sealed class FlightsStatements
             WHERE f.departure_airport = $1 AND f.arrival_airport = $2 AND f.scheduled_departure >= $3 AND f.scheduled_departure < $4
             ORDER BY f.scheduled_departure LIMIT 50
             """,
-            Statement.Id,
-            Statement.Id,
-            Statement.Time,
-            Statement.Time
+            Statement.Uuid,
+            Statement.Uuid,
+            Statement.Timestamp,
+            Statement.Timestamp
         );
 }

@@ -81,7 +81,7 @@ internal sealed class FlightsWorkload : IWorkload
             100_000_000,
             "rows in flights and in each of its three related tables"
         ),
-        TableInitializer.Fresh,
+        TableInitializer.FreshFlag,
     ];
 
     public string MainTable => "flights";
@@ -110,7 +110,7 @@ internal sealed class FlightsWorkload : IWorkload
         CancellationToken cancellation
     ) =>
         new FlightsInitializer(connection, dialect, arguments.GetLong(FlightsArguments.Flights), progress).RunAsync(
-            arguments.IsSet(TableInitializer.FreshName),
+            arguments.IsSet(TableInitializer.FreshFlagName),
             cancellation
         );
 

@@ -25,7 +25,7 @@ internal sealed class ExpressionParser
     public static (Expression Expression, IReadOnlyList<string> Variables) Parse(string text)
     {
         ExpressionParser parser = new(text);
-        var expression = parser.Read(ScriptOperator.Or);
+        var expression = parser.Read(ScriptOperator.OrLevel);
         return parser.Peek() == '\0' ? (expression, parser._variables) : throw parser.Unexpected();
     }
 
@@ -44,11 +44,11 @@ internal sealed class ExpressionParser
     /// <summary>Continues after an operand. Returns null if no operator of sufficient precedence follows.</summary>
     private Expression? TryReadOperator(Expression left, int minPrecedence)
     {
-        if (minPrecedence <= ScriptOperator.Or && TrySkipWord("or"))
-            return new Expression.Logic(ShortCircuitValue: true, left, Read(ScriptOperator.And));
-        if (minPrecedence <= ScriptOperator.And && TrySkipWord("and"))
-            return new Expression.Logic(ShortCircuitValue: false, left, Read(ScriptOperator.Not));
-        if (minPrecedence <= ScriptOperator.Is)
+        if (minPrecedence <= ScriptOperator.OrLevel && TrySkipWord("or"))
+            return new Expression.Logic(ShortCircuitValue: true, left, Read(ScriptOperator.AndLevel));
+        if (minPrecedence <= ScriptOperator.AndLevel && TrySkipWord("and"))
+            return new Expression.Logic(ShortCircuitValue: false, left, Read(ScriptOperator.NotLevel));
+        if (minPrecedence <= ScriptOperator.IsLevel)
         {
             if (TrySkipWord("is"))
                 return ReadIs(left);
@@ -59,11 +59,11 @@ internal sealed class ExpressionParser
         }
 
         Peek();
-        var found = ScriptOperator.All.FirstOrDefault(o => _text.AsSpan(_position).StartsWith(o.Symbol));
-        if (found is null || found.Precedence < minPrecedence)
+        var binaryOperator = ScriptOperator.All.FirstOrDefault(o => _text.AsSpan(_position).StartsWith(o.Symbol));
+        if (binaryOperator is null || binaryOperator.Precedence < minPrecedence)
             return null;
-        _position += found.Symbol.Length;
-        return new Expression.Binary(found, left, Read(found.Precedence + 1));
+        _position += binaryOperator.Symbol.Length;
+        return new Expression.Binary(binaryOperator, left, Read(binaryOperator.Precedence + 1));
     }
 
     private Expression ReadIs(Expression left)
@@ -74,19 +74,23 @@ internal sealed class ExpressionParser
             : TrySkipWord("true") ? true
             : TrySkipWord("false") ? false
             : throw Unexpected();
-        Expression found = new Expression.Is(left, expected);
-        return isNegated ? new Expression.Not(found) : found;
+        Expression test = new Expression.Is(left, expected);
+        return isNegated ? new Expression.Not(test) : test;
     }
 
     private Expression ReadOperand(int minPrecedence)
     {
-        if (minPrecedence <= ScriptOperator.Not && TrySkipWord("not"))
-            return new Expression.Not(Read(ScriptOperator.Not));
+        if (minPrecedence <= ScriptOperator.NotLevel && TrySkipWord("not"))
+            return new Expression.Not(Read(ScriptOperator.NotLevel));
         if (Peek() == '~')
         {
             _position++;
             var xor = ScriptOperator.All.First(o => o.Symbol == "#");
-            return new Expression.Binary(xor, new Expression.Constant(new ScriptValue(-1L)), Read(ScriptOperator.Sum));
+            return new Expression.Binary(
+                xor,
+                new Expression.Constant(new ScriptValue(-1L)),
+                Read(ScriptOperator.SumLevel)
+            );
         }
 
         var isNegative = false;
@@ -105,7 +109,7 @@ internal sealed class ExpressionParser
         if (first == '(')
         {
             _position++;
-            var inner = Read(ScriptOperator.Or);
+            var inner = Read(ScriptOperator.OrLevel);
             Expect(')');
             return inner;
         }
@@ -135,14 +139,14 @@ internal sealed class ExpressionParser
         List<(Expression When, Expression Then)> branches = [];
         while (TrySkipWord("when"))
         {
-            var when = Read(ScriptOperator.Or);
+            var when = Read(ScriptOperator.OrLevel);
             ExpectWord("then");
-            branches.Add((when, Read(ScriptOperator.Or)));
+            branches.Add((when, Read(ScriptOperator.OrLevel)));
         }
 
         if (branches.Count == 0)
             throw new ScriptException("CASE requires at least one WHEN condition THEN value");
-        var otherwise = TrySkipWord("else") ? Read(ScriptOperator.Or) : new Expression.Constant(default);
+        var otherwise = TrySkipWord("else") ? Read(ScriptOperator.OrLevel) : new Expression.Constant(default);
         ExpectWord("end");
         return new Expression.Case(branches, otherwise);
     }
@@ -168,11 +172,11 @@ internal sealed class ExpressionParser
         List<Expression> arguments = [];
         if (Peek() != ')')
         {
-            arguments.Add(Read(ScriptOperator.Or));
+            arguments.Add(Read(ScriptOperator.OrLevel));
             while (Peek() == ',')
             {
                 _position++;
-                arguments.Add(Read(ScriptOperator.Or));
+                arguments.Add(Read(ScriptOperator.OrLevel));
             }
         }
 

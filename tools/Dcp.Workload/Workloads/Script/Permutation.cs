@@ -15,17 +15,17 @@ internal static class Permutation
     {
         if (size <= 0)
             throw new ScriptException($"permute size must be greater than 0, got {size}");
-        var half = (65 - BitOperations.LeadingZeroCount((ulong)(size - 1))) / 2;
-        var mask = (1L << half) - 1;
+        var halfBits = (65 - BitOperations.LeadingZeroCount((ulong)(size - 1))) / 2;
+        var mask = (1L << halfBits) - 1;
         var position = value % size;
         if (position < 0)
             position += size;
         do
         {
-            var (left, right) = (position >>> half, position & mask);
+            var (left, right) = (position >>> halfBits, position & mask);
             for (var round = 0; round < Rounds; round++)
                 (left, right) = (right, left ^ (ScriptHash.Murmur2(right, seed + round) & mask));
-            position = left << half | right;
+            position = left << halfBits | right;
         } while ((ulong)position >= (ulong)size);
 
         return position;

@@ -10,8 +10,8 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
     private const string Extension = ".sql";
 
     /// <summary>An optional file in the scripts' directory that creates their data; verify.sql checks it.</summary>
-    public const string InitName = "init.sql";
-    public const string VerifyName = "verify.sql";
+    public const string InitFileName = "init.sql";
+    public const string VerifyFileName = "verify.sql";
 
     /// <summary>
     /// Returns true if a workload name refers to scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a
@@ -58,14 +58,14 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
                 .EnumerateFiles(directory)
                 .Where(file =>
                     file.EndsWith(Extension, StringComparison.OrdinalIgnoreCase)
-                    && Path.GetFileName(file) is not (InitName or VerifyName)
+                    && Path.GetFileName(file) is not (InitFileName or VerifyFileName)
                 )
                 .Order(StringComparer.Ordinal),
         ];
         return files.Length > 0
             ? files
             : throw new BadInputException(
-                $"{directory}: no scripts found; expected .sql files other than {InitName} and {VerifyName}"
+                $"{directory}: no scripts found; expected .sql files other than {InitFileName} and {VerifyFileName}"
             );
     }
 

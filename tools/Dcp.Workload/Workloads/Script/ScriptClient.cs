@@ -30,9 +30,9 @@ internal sealed class ScriptClient(
 
     private WorkloadTransaction[] CreateTransactions(IReadOnlyList<ScriptFile> files)
     {
-        ScriptContext cycle = new(random);
+        ScriptContext cycleContext = new(random);
         foreach (var (name, value) in variables)
-            cycle.Set(name, value);
+            cycleContext.Set(name, value);
         return
         [
             .. files.Select(
@@ -42,12 +42,12 @@ internal sealed class ScriptClient(
                         async (connection, cancellation) =>
                         {
                             // A retry starts with the same variables as the first attempt.
-                            var attempt = cycle.Copy();
-                            await _executor.RunAsync(file, attempt, connection, cancellation);
-                            cycle.Adopt(attempt);
+                            var attemptContext = cycleContext.Copy();
+                            await _executor.RunAsync(file, attemptContext, connection, cancellation);
+                            cycleContext.Adopt(attemptContext);
                         },
                         // A partly committed script must not be retried from the start.
-                        Retries: autocommit && !file.IsOneTransaction ? 0 : null,
+                        MaxRetries: autocommit && !file.IsOneTransaction ? 0 : null,
                         SkipsAfterFailure: index > 0
                     )
             ),

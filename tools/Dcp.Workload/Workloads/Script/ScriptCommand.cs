@@ -25,7 +25,7 @@ internal abstract record ScriptCommand(int Line)
     }
 
     /// <param name="Variables">Variables for the statement's parameters, in order.</param>
-    /// <param name="Prefix">
+    /// <param name="VariablePrefix">
     /// Prefix of the variables that receive the result's columns; null to discard the result.
     /// </param>
     /// <param name="Boundary">Effect on the transaction.</param>
@@ -36,7 +36,7 @@ internal abstract record ScriptCommand(int Line)
         int Line,
         Statement Statement,
         IReadOnlyList<string> Variables,
-        string? Prefix,
+        string? VariablePrefix,
         TransactionBoundary Boundary,
         bool AcceptsAnyRowCount = false
     ) : ScriptCommand(Line)

@@ -40,9 +40,9 @@ internal sealed class ScriptExecutor(TimeProvider time)
         {
             try
             {
-                if (command is ScriptCommand.If choice)
+                if (command is ScriptCommand.If conditional)
                 {
-                    var branch = choice.Branches.FirstOrDefault(candidate =>
+                    var branch = conditional.Branches.FirstOrDefault(candidate =>
                         candidate.Condition.Evaluate(context).IsTrue
                     );
                     if (branch is not null)
@@ -100,21 +100,21 @@ internal sealed class ScriptExecutor(TimeProvider time)
     )
     {
         var batch = await connection.GetBatchAsync(pipeline.Statements, cancellation);
-        var part = 0;
+        var commandIndex = 0;
         foreach (var command in pipeline.Commands)
         {
             if (command is ScriptCommand.Set set)
                 context.Set(set.Name, set.Expression.Evaluate(context));
             else if (command is ScriptCommand.Sync)
             {
-                if (part > 0)
-                    batch.BatchCommands[part - 1].AppendErrorBarrier = true;
+                if (commandIndex > 0)
+                    batch.BatchCommands[commandIndex - 1].AppendErrorBarrier = true;
             }
             else if (command is ScriptCommand.Sql sql)
             {
                 for (var i = 0; i < sql.Variables.Count; i++)
-                    batch.BatchCommands[part].Set(i, context.Get(sql.Variables[i]).ToSql());
-                part++;
+                    batch.BatchCommands[commandIndex].SetParameter(i, context.Get(sql.Variables[i]).ToSql());
+                commandIndex++;
                 if (sql.Boundary != TransactionBoundary.None)
                     context.IsInTransaction = sql.Boundary == TransactionBoundary.Begins;
             }
@@ -132,8 +132,8 @@ internal sealed class ScriptExecutor(TimeProvider time)
     {
         var command = await connection.GetCommandAsync(sql.Statement, cancellation);
         for (var i = 0; i < sql.Variables.Count; i++)
-            command.Set(i, context.Get(sql.Variables[i]).ToSql());
-        if (sql.Prefix is null)
+            command.SetParameter(i, context.Get(sql.Variables[i]).ToSql());
+        if (sql.VariablePrefix is null)
         {
             await command.ExecuteNonQueryAsync(cancellation);
             return;
@@ -149,7 +149,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
         if (rows != 1 && !sql.AcceptsAnyRowCount)
             throw new ScriptException($"\\gset expected one row, got {rows}; \\aset accepts any number");
         foreach (var (name, value) in columns)
-            context.Set(sql.Prefix + name, new ScriptValue(value));
+            context.Set(sql.VariablePrefix + name, new ScriptValue(value));
     }
 
     /// <summary>

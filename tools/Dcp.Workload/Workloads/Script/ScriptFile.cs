@@ -35,7 +35,7 @@ internal sealed class ScriptFile
     /// True if the script is a single statement or a single transaction block, so that it can be retried from the
     /// start.
     /// </summary>
-    public bool IsOneTransaction => CountTransactions(Commands, isInside: false).Transactions == 1;
+    public bool IsOneTransaction => CountTransactions(Commands, isInTransaction: false).Transactions == 1;
 
     /// <exception cref="BadInputException">The file is unreadable or has a syntax error.</exception>
     public static ScriptFile Read(string path)
@@ -47,8 +47,8 @@ internal sealed class ScriptFile
     }
 
     /// <summary>The variables that the script uses before they are set, with the line of their first use.</summary>
-    /// <param name="set">The names already set. This script's names are added to it.</param>
-    public IReadOnlyDictionary<string, int> FindRequiredVariables(AssignedVariables set)
+    /// <param name="assigned">The names already set. This script's names are added to it.</param>
+    public IReadOnlyDictionary<string, int> FindRequiredVariables(AssignedVariables assigned)
     {
         Dictionary<string, int> required = [];
         Find(Commands);
@@ -58,9 +58,9 @@ internal sealed class ScriptFile
         {
             foreach (var command in commands)
             {
-                foreach (var name in command.RequiredVariables.Where(name => !set.Contains(name)))
+                foreach (var name in command.RequiredVariables.Where(name => !assigned.Contains(name)))
                     required.TryAdd(name, command.Line);
-                set.Add(command);
+                assigned.Add(command);
 
                 if (command is ScriptCommand.Pipeline pipeline)
                     Find(pipeline.Commands);
@@ -75,42 +75,44 @@ internal sealed class ScriptFile
     /// <summary>
     /// Number of transactions on the longest path through the commands, and whether one is open at the end.
     /// </summary>
-    private static (int Transactions, bool IsInside) CountTransactions(
+    private static (int Transactions, bool IsInTransaction) CountTransactions(
         IReadOnlyList<ScriptCommand> commands,
-        bool isInside
+        bool isInTransaction
     )
     {
         var count = 0;
         foreach (var command in commands)
         {
-            if (command is ScriptCommand.If branches)
+            if (command is ScriptCommand.If conditional)
             {
-                var all = branches.Branches.Select(branch => CountTransactions(branch.Commands, isInside)).ToArray();
+                var all = conditional
+                    .Branches.Select(branch => CountTransactions(branch.Commands, isInTransaction))
+                    .ToArray();
                 count += all.Max(item => item.Transactions);
-                isInside = all[0].IsInside;
+                isInTransaction = all[0].IsInTransaction;
             }
             else if (command is ScriptCommand.Pipeline pipeline)
             {
                 foreach (var part in SplitAtSync(pipeline))
                 {
                     // Pipelined commands without a BEGIN form one transaction.
-                    var (inner, ends) = CountTransactions(part, isInside);
+                    var (innerCount, endsInTransaction) = CountTransactions(part, isInTransaction);
                     count += part.Any(item => item is ScriptCommand.Sql { Boundary: not TransactionBoundary.None })
-                        ? inner
-                        : Math.Min(inner, 1);
-                    isInside = ends;
+                        ? innerCount
+                        : Math.Min(innerCount, 1);
+                    isInTransaction = endsInTransaction;
                 }
             }
             else if (command is ScriptCommand.Sql sql)
             {
-                count += isInside ? 0 : 1;
-                isInside =
+                count += isInTransaction ? 0 : 1;
+                isInTransaction =
                     sql.Boundary == TransactionBoundary.Begins
-                    || (isInside && sql.Boundary != TransactionBoundary.Ends);
+                    || (isInTransaction && sql.Boundary != TransactionBoundary.Ends);
             }
         }
 
-        return (count, isInside);
+        return (count, isInTransaction);
     }
 
     private static IEnumerable<IReadOnlyList<ScriptCommand>> SplitAtSync(ScriptCommand.Pipeline pipeline)

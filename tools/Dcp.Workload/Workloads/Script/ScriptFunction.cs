@@ -60,24 +60,24 @@ internal sealed record ScriptFunction(
     ];
 
     /// <summary>Returns true if the call omits the function's optional seed argument.</summary>
-    public static bool LacksSeed(string name, int arguments) =>
+    public static bool LacksSeed(string name, int argumentCount) =>
         All.Any(function =>
             function.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
             && function.Signature.EndsWith(", seed)", StringComparison.Ordinal)
-            && arguments == function.MaxArguments - 1
+            && argumentCount == function.MaxArguments - 1
         );
 
     /// <exception cref="ScriptException">The function is unknown, or the number of arguments is wrong.</exception>
-    public static ScriptFunction Find(string name, int arguments)
+    public static ScriptFunction Find(string name, int argumentCount)
     {
         var function = All.FirstOrDefault(f => f.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
             ?? throw new ScriptException(
                 $"unknown function {name}; available: {string.Join(", ", All.Select(f => f.Signature))}"
             );
-        return arguments >= function.MinArguments && arguments <= function.MaxArguments
+        return argumentCount >= function.MinArguments && argumentCount <= function.MaxArguments
             ? function
             : throw new ScriptException(
-                $"function {name} does not take {arguments} arguments; expected {function.Signature}"
+                $"function {name} does not take {argumentCount} arguments; expected {function.Signature}"
             );
     }
 

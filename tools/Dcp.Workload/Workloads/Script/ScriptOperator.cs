@@ -10,14 +10,14 @@ internal sealed record ScriptOperator(
     Func<double, double, ScriptValue>? OnDoubles
 )
 {
-    public const int Or = 1;
-    public const int And = 2;
-    public const int Not = 3;
-    public const int Is = 4;
-    public const int Comparison = 5;
-    public const int Bits = 6;
-    public const int Sum = 7;
-    public const int Product = 8;
+    public const int OrLevel = 1;
+    public const int AndLevel = 2;
+    public const int NotLevel = 3;
+    public const int IsLevel = 4;
+    public const int ComparisonLevel = 5;
+    public const int BitwiseLevel = 6;
+    public const int SumLevel = 7;
+    public const int ProductLevel = 8;
 
     /// <summary>Longer symbols come first, because shorter ones are their prefixes.</summary>
     public static IReadOnlyList<ScriptOperator> All { get; } =
@@ -34,11 +34,11 @@ internal sealed record ScriptOperator(
         Bitwise("|", (a, b) => a | b),
         Bitwise("#", (a, b) => a ^ b),
         Bitwise("&", (a, b) => a & b),
-        new("+", Sum, (a, b) => new(checked(a + b)), (a, b) => new(a + b)),
-        new("-", Sum, (a, b) => new(checked(a - b)), (a, b) => new(a - b)),
-        new("*", Product, (a, b) => new(checked(a * b)), (a, b) => new(a * b)),
-        new("/", Product, Divide, (a, b) => new(a / b)),
-        new("%", Product, Remainder, null),
+        new("+", SumLevel, (a, b) => new(checked(a + b)), (a, b) => new(a + b)),
+        new("-", SumLevel, (a, b) => new(checked(a - b)), (a, b) => new(a - b)),
+        new("*", ProductLevel, (a, b) => new(checked(a * b)), (a, b) => new(a * b)),
+        new("/", ProductLevel, Divide, (a, b) => new(a / b)),
+        new("%", ProductLevel, Remainder, null),
     ];
 
     /// <summary>
@@ -84,8 +84,8 @@ internal sealed record ScriptOperator(
         string symbol,
         Func<long, long, bool> onIntegers,
         Func<double, double, bool> onDoubles
-    ) => new(symbol, Comparison, (a, b) => new(onIntegers(a, b)), (a, b) => new(onDoubles(a, b)));
+    ) => new(symbol, ComparisonLevel, (a, b) => new(onIntegers(a, b)), (a, b) => new(onDoubles(a, b)));
 
     private static ScriptOperator Bitwise(string symbol, Func<long, long, long> compute) =>
-        new(symbol, Bits, (a, b) => new(compute(a, b)), null);
+        new(symbol, BitwiseLevel, (a, b) => new(compute(a, b)), null);
 }

@@ -29,9 +29,9 @@ internal sealed class ScriptParser
     public static IReadOnlyList<ScriptCommand> Parse(string file, string text)
     {
         ScriptParser parser = new(file, text);
-        var (commands, closing) = parser.ReadBlock();
-        if (closing is not null)
-            throw parser._text.Error(closing.Line, $"{closing.Word} without {closing.OpeningCommand} before it");
+        var (commands, blockEnd) = parser.ReadBlock();
+        if (blockEnd is not null)
+            throw parser._text.Error(blockEnd.Line, $"{blockEnd.Word} without {blockEnd.OpeningCommand} before it");
         if (!commands.SelectMany(command => command.Flatten()).Any(command => command is ScriptCommand.Sql))
             throw ScriptText.Error(file, 1, "the script contains no SQL command");
         if (parser.CheckTransactions(commands, null) is int line)
@@ -87,7 +87,7 @@ internal sealed class ScriptParser
         if (end is not { Word: EndPipeline })
             throw _text.Error(line, $"\\startpipeline without a matching {EndPipeline}");
         var misplaced = commands.Find(command =>
-            command is not (ScriptCommand.Set or ScriptCommand.Sync or ScriptCommand.Sql { Prefix: null })
+            command is not (ScriptCommand.Set or ScriptCommand.Sync or ScriptCommand.Sql { VariablePrefix: null })
         );
         if (misplaced is not null)
             throw _text.Error(
@@ -104,10 +104,10 @@ internal sealed class ScriptParser
         if (++_depth > MaxDepth)
             throw _text.Error(line, $"\\if is nested more than {MaxDepth} levels deep");
         List<ScriptCommand.Branch> branches = [];
-        var (at, text, isElse) = (line, condition, false);
+        var (branchLine, text, isElse) = (line, condition, false);
         while (true)
         {
-            var (expression, variables) = isElse ? (AlwaysTrue, []) : ReadCondition(at, text);
+            var (expression, variables) = isElse ? (AlwaysTrue, []) : ReadCondition(branchLine, text);
             var (commands, end) = ReadBlock();
             branches.Add(new ScriptCommand.Branch(expression, variables, commands));
             if (end is null)
@@ -120,7 +120,7 @@ internal sealed class ScriptParser
                 break;
             if (isElse)
                 throw _text.Error(end.Line, $"{end.Word} cannot follow \\else; expected \\endif");
-            (at, text, isElse) = (end.Line, end.Argument, end.Word == "\\else");
+            (branchLine, text, isElse) = (end.Line, end.Argument, end.Word == "\\else");
         }
 
         _depth--;
@@ -198,7 +198,7 @@ internal sealed class ScriptParser
             (amount, unit) = (digits, amount[digits.Length..]);
         }
 
-        var length = unit switch
+        var unitDuration = unit switch
         {
             "" or "s" => TimeSpan.FromSeconds(1),
             "ms" => TimeSpan.FromMilliseconds(1),
@@ -206,28 +206,31 @@ internal sealed class ScriptParser
             _ => throw new ScriptException($"invalid time unit '{unit}'; expected us, ms or s"),
         };
         if (amount[0] == ':' && VariableName.IsValid(amount[1..]))
-            return new ScriptCommand.Sleep(line, null, amount[1..], length);
+            return new ScriptCommand.Sleep(line, null, amount[1..], unitDuration);
         return double.TryParse(amount, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
-            ? new ScriptCommand.Sleep(line, number, null, length)
+            ? new ScriptCommand.Sleep(line, number, null, unitDuration)
             : throw new ScriptException($"invalid sleep time '{amount}'; expected a number or a :variable");
     }
 
     /// <summary>Checks that every path through the script ends each transaction that it begins.</summary>
     /// <param name="openedAtLine">The line where the open transaction began; null if none is open.</param>
-    /// <returns>The same information after these commands.</returns>
+    /// <returns>The line of the transaction that is open after these commands; null if none is.</returns>
     private int? CheckTransactions(IReadOnlyList<ScriptCommand> commands, int? openedAtLine)
     {
         foreach (var command in commands)
         {
-            if (command is ScriptCommand.If branches)
+            if (command is ScriptCommand.If conditional)
             {
-                int?[] ends = [.. branches.Branches.Select(branch => CheckTransactions(branch.Commands, openedAtLine))];
-                if (ends.Any(end => end is null) && ends.Any(end => end is not null))
+                int?[] openLines =
+                [
+                    .. conditional.Branches.Select(branch => CheckTransactions(branch.Commands, openedAtLine)),
+                ];
+                if (openLines.Any(end => end is null) && openLines.Any(end => end is not null))
                     throw _text.Error(
                         command.Line,
                         "one branch of this \\if leaves a transaction open and another does not"
                     );
-                openedAtLine = ends[0];
+                openedAtLine = openLines[0];
             }
             else if (command is ScriptCommand.Pipeline pipeline)
                 openedAtLine = CheckTransactions(pipeline.Commands, openedAtLine);

@@ -9,17 +9,17 @@ internal sealed class ScriptRun(
 ) : IWorkloadRun
 {
     /// <remarks>Each client has its own random stream, which is reproducible from the seed.</remarks>
-    public IWorkloadClient CreateClient(int number, Random random, TimeProvider time)
+    public IWorkloadClient CreateClient(int clientNumber, Random random, TimeProvider time)
     {
         Dictionary<string, ScriptValue> clientVariables = new(variables)
         {
-            [ScriptArguments.ClientId] = new ScriptValue((long)number),
+            [ScriptArguments.ClientId] = new ScriptValue((long)clientNumber),
         };
         return new ScriptClient(
             choices,
             clientVariables,
             autocommit,
-            new Random(unchecked((seed * 397) ^ (number * 7919))),
+            new Random(unchecked((seed * 397) ^ (clientNumber * 7919))),
             time
         );
     }

@@ -52,7 +52,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
                 var hasEscapes =
                     start > 0
                     && script.Text[start - 1] is 'e' or 'E'
-                    && (start == 1 || !IsIdentifier(script.Text[start - 2]));
+                    && (start == 1 || !IsIdentifierChar(script.Text[start - 2]));
                 SkipQuoted('\'', hasEscapes);
                 break;
             case '"':
@@ -104,8 +104,8 @@ internal sealed class ScriptSqlReader(ScriptText script)
                 throw script.Error(line, $"unterminated quote {quote}");
 
             // A quote is escaped by doubling it or, in an E string, by a backslash.
-            var isPair = (hasEscapes && script.Current == '\\') || (script.Current == quote && script.Next == quote);
-            if (isPair)
+            var isEscape = (hasEscapes && script.Current == '\\') || (script.Current == quote && script.Next == quote);
+            if (isEscape)
                 script.Position++;
             else if (script.Current == quote)
                 break;
@@ -116,7 +116,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
 
     private void SkipDollar()
     {
-        var isInIdentifier = script.Position > 0 && IsIdentifier(script.Text[script.Position - 1]);
+        var isInIdentifier = script.Position > 0 && IsIdentifierChar(script.Text[script.Position - 1]);
         if (isInIdentifier)
         {
             script.Position++;
@@ -196,5 +196,5 @@ internal sealed class ScriptSqlReader(ScriptText script)
         return words.Count == 0 ? [""] : [.. words];
     }
 
-    private static bool IsIdentifier(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '$' || c > 127;
+    private static bool IsIdentifierChar(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '$' || c > 127;
 }

@@ -31,7 +31,11 @@ internal sealed class ScriptWorkload : IWorkload
                 .SelectMany(FindRequiredVariables)
                 .GroupBy(required => required.Variable)
                 .Select(grouping =>
-                    WorkloadArgument.Text(grouping.Key, null, $"variable :{grouping.Key} at {grouping.First().Place}")
+                    WorkloadArgument.Text(
+                        grouping.Key,
+                        null,
+                        $"variable :{grouping.Key} at {grouping.First().Location}"
+                    )
                 ),
             Scale,
             .. CreateSeedArguments(),
@@ -56,9 +60,9 @@ internal sealed class ScriptWorkload : IWorkload
 
     public IReadOnlyList<string> Operations { get; }
 
-    private string InitPath => Path.Combine(_directory, ScriptChoice.InitName);
+    private string InitPath => Path.Combine(_directory, ScriptChoice.InitFileName);
 
-    private string VerifyPath => Path.Combine(_directory, ScriptChoice.VerifyName);
+    private string VerifyPath => Path.Combine(_directory, ScriptChoice.VerifyFileName);
 
     public async Task InitializeAsync(
         NpgsqlConnection connection,
@@ -148,13 +152,13 @@ internal sealed class ScriptWorkload : IWorkload
     /// Variables that are used without being set, and where they are first used. Files that run in sequence share
     /// variables.
     /// </summary>
-    private static IEnumerable<(string Variable, string Place)> FindRequiredVariables(ScriptChoice choice)
+    private static IEnumerable<(string Variable, string Location)> FindRequiredVariables(ScriptChoice choice)
     {
-        AssignedVariables set = new();
+        AssignedVariables assigned = new();
         return choice
             .Files.SelectMany(file =>
-                file.FindRequiredVariables(set)
-                    .Select(required => (Variable: required.Key, Place: $"{file.Path}:{required.Value}"))
+                file.FindRequiredVariables(assigned)
+                    .Select(required => (Variable: required.Key, Location: $"{file.Path}:{required.Value}"))
             )
             .Where(required =>
                 required.Variable

@@ -30,8 +30,8 @@ internal sealed class TrainBatch
     /// <summary>Sets the parameters of <see cref="TrainStatements.InsertEvents"/>.</summary>
     public void SetParameters(NpgsqlCommand insert)
     {
-        insert.Set(0, Payloads).Set(1, CreatedAt);
+        insert.SetParameter(0, Payloads).SetParameter(1, CreatedAt);
         if (insert.Parameters.Count > 2)
-            insert.Set(2, EventTypes).Set(3, AuthorityIds).Set(4, TrainIds);
+            insert.SetParameter(2, EventTypes).SetParameter(3, AuthorityIds).SetParameter(4, TrainIds);
     }
 }

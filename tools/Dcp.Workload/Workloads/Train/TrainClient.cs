@@ -53,9 +53,9 @@ internal sealed class TrainClient : IWorkloadClient
         // Every selected event is completed, so events finish as fast as they are added and the tables stay the same
         // size.
         var size = NextBatchSize();
-        var offset = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.Events - size));
-        var select = await connection.GetCommandAsync(_run.Statements.SelectOpen, cancellation);
-        var ids = await select.Set<long>(0, size).Set(1, offset).ReadIdsAsync(cancellation);
+        var offset = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.EventCount - size));
+        var select = await connection.GetCommandAsync(_run.Statements.SelectUnfinished, cancellation);
+        var ids = await select.SetParameter<long>(0, size).SetParameter(1, offset).ReadIdsAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.BeginProcessing, ids, cancellation);
         await ThinkAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.ChangePayloads, ids, cancellation);
@@ -64,8 +64,8 @@ internal sealed class TrainClient : IWorkloadClient
 
     private async Task ArchiveAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var select = await connection.GetCommandAsync(_run.Statements.SelectEnded, cancellation);
-        var ids = await select.Set<long>(0, NextBatchSize()).ReadIdsAsync(cancellation);
+        var select = await connection.GetCommandAsync(_run.Statements.SelectFinished, cancellation);
+        var ids = await select.SetParameter<long>(0, NextBatchSize()).ReadIdsAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.CopyToArchive, ids, cancellation);
         await ThinkAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.DeleteStatuses, ids, cancellation);
@@ -82,7 +82,7 @@ internal sealed class TrainClient : IWorkloadClient
         if (ids.Length == 0)
             return;
         var command = await connection.GetCommandAsync(statement, cancellation);
-        await command.Set(0, ids).ExecuteNonQueryAsync(cancellation);
+        await command.SetParameter(0, ids).ExecuteNonQueryAsync(cancellation);
     }
 
     private int NextBatchSize() => _random.Next(_run.MinBatchSize, _run.MaxBatchSize + 1);

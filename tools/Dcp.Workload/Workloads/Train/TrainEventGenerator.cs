@@ -17,25 +17,25 @@ internal sealed class TrainEventGenerator(Random random, TimeProvider time)
     {
         var now = time.GetUtcNow().UtcDateTime;
         var type = TrainEvent.Types[random.Next(TrainEvent.Types.Count)];
-        var authority = NextGuid();
+        var authorityId = NextGuid();
         var created = now.AddSeconds(-random.NextDouble() * TimeSpan.FromDays(21).TotalSeconds);
         created = created.AddTicks(-(created.Ticks % TimeSpan.TicksPerMicrosecond));
         var day = now.AddDays(-random.Next(30)).ToString("yyyyMMdd", CultureInfo.InvariantCulture);
-        var train = $"RR-{random.Next(1, 100)}-{random.Next(10_000, 100_000)}-{day}";
+        var trainId = $"RR-{random.Next(1, 100)}-{random.Next(10_000, 100_000)}-{day}";
 
         _buffer.ResetWrittenCount();
         using (Utf8JsonWriter json = new(_buffer))
         {
             json.WriteStartObject();
             json.WriteString("eventType", type);
-            json.WriteString("authorityId", authority);
+            json.WriteString("authorityId", authorityId);
             json.WriteString("deviceKey", NextGuid());
             json.WriteString("state", TrainEvent.States[0]);
             json.WriteString("createdAt", created);
             WriteRoute(json);
             WriteMetrics(json);
             json.WriteStartObject("train");
-            json.WriteString("trainId", train);
+            json.WriteString("trainId", trainId);
             json.WriteBoolean("withinLimits", random.Next(100) < 50);
             json.WriteString("direction", NextDirection());
             json.WriteEndObject();
@@ -47,7 +47,7 @@ internal sealed class TrainEventGenerator(Random random, TimeProvider time)
             json.WriteEndObject();
         }
 
-        return new TrainEvent(type, authority, train, created, Encoding.UTF8.GetString(_buffer.WrittenSpan));
+        return new TrainEvent(type, authorityId, trainId, created, Encoding.UTF8.GetString(_buffer.WrittenSpan));
     }
 
     private void WriteRoute(Utf8JsonWriter json)

@@ -42,10 +42,10 @@ internal sealed class TrainInitializer(
             var size = (int)Math.Min(BatchSize, _events - done);
             new TrainBatch(generator, size).SetParameters(insertEvents);
             var ids = await insertEvents.ReadIdsAsync(cancellation);
-            await insertStatuses.Set(0, ids).ExecuteNonQueryAsync(cancellation);
+            await insertStatuses.SetParameter(0, ids).ExecuteNonQueryAsync(cancellation);
 
             // Half of the events start in PROCESSING, as if they had been interrupted.
-            await begin.Set(0, ids[..(ids.Length / 2)]).ExecuteNonQueryAsync(cancellation);
+            await begin.SetParameter(0, ids[..(ids.Length / 2)]).ExecuteNonQueryAsync(cancellation);
             done += size;
             Progress.Report($"loaded {done:N0} of {_events:N0} events");
         }
@@ -56,9 +56,9 @@ internal sealed class TrainInitializer(
 
     private async Task CreateTypeAsync(CancellationToken cancellation)
     {
-        var labels = await Connection.ReadAsync(TrainSchema.FindType, row => row.GetString(0), cancellation);
+        var labels = await Connection.ReadAsync(TrainSchema.FindTypeSql, row => row.GetString(0), cancellation);
         if (labels.Count == 0)
-            await ExecuteAsync(TrainSchema.CreateType, cancellation);
+            await ExecuteAsync(TrainSchema.CreateTypeSql, cancellation);
         else if (!labels.SequenceEqual(TrainEvent.Types))
             throw new BadInputException(
                 "type event_type already exists with different values: drop it, or use another database"

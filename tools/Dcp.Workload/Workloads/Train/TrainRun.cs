@@ -4,14 +4,18 @@ using Dcp.Workload.Connections;
 namespace Dcp.Workload.Workloads.Train;
 
 /// <summary>State shared by a process's clients: arguments and statements.</summary>
-/// <param name="events">The initial number of events, which stays roughly constant.</param>
-internal sealed class TrainRun(WorkloadArguments arguments, TrainStatements statements, Dialect dialect, long events)
-    : IWorkloadRun
+/// <param name="eventCount">The initial number of events, which stays roughly constant.</param>
+internal sealed class TrainRun(
+    WorkloadArguments arguments,
+    TrainStatements statements,
+    Dialect dialect,
+    long eventCount
+) : IWorkloadRun
 {
     /// <summary>If true, clients skip locked rows; otherwise they contend for them.</summary>
     public bool SkipsLocked { get; } = arguments.IsSet(TrainArguments.SkipLocked);
 
-    public long Events => events;
+    public long EventCount => eventCount;
 
     public int MinBatchSize { get; } = arguments.GetInt(TrainArguments.MinBatchSize);
 
@@ -30,6 +34,6 @@ internal sealed class TrainRun(WorkloadArguments arguments, TrainStatements stat
 
     public TrainStatements Statements => statements;
 
-    public IWorkloadClient CreateClient(int number, Random random, TimeProvider time) =>
+    public IWorkloadClient CreateClient(int clientNumber, Random random, TimeProvider time) =>
         new TrainClient(this, random, time);
 }

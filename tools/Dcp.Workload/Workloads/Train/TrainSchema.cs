@@ -5,12 +5,12 @@ namespace Dcp.Workload.Workloads.Train;
 /// <summary>The tables of a variant.</summary>
 internal static class TrainSchema
 {
-    private static string Types => string.Join(", ", TrainEvent.Types.Select(t => $"'{t}'"));
+    private static string TypeLabels => string.Join(", ", TrainEvent.Types.Select(t => $"'{t}'"));
 
-    public static string CreateType => $"CREATE TYPE event_type AS ENUM ({Types})";
+    public static string CreateTypeSql => $"CREATE TYPE event_type AS ENUM ({TypeLabels})";
 
     /// <summary>Queries the labels of an existing event_type in the current schema, in order.</summary>
-    public static string FindType =>
+    public static string FindTypeSql =>
         """
             SELECT e.enumlabel::TEXT
             FROM pg_type AS t JOIN pg_namespace AS n ON n.oid = t.typnamespace JOIN pg_enum AS e ON e.enumtypid = t.oid
@@ -21,33 +21,33 @@ internal static class TrainSchema
     public static IEnumerable<string> Create(TrainVariant variant, Dialect dialect)
     {
         var isCockroach = dialect == Dialect.CockroachDb;
-        var text = isCockroach ? "STRING" : "TEXT";
-        var payload = variant.IsJson ? "JSONB" : text;
+        var textType = isCockroach ? "STRING" : "TEXT";
+        var payloadType = variant.IsJson ? "JSONB" : textType;
         var type = GetEventTypeColumnType(variant, dialect);
         var statuses = string.Join(", ", TrainEvent.Statuses.Select(s => $"'{s}'"));
 
         yield return $"""
             CREATE TABLE {variant.Table} (
                 id UUID PRIMARY KEY DEFAULT gen_random_uuid(),
-                payload {payload} NOT NULL,
-                {Columns(variant, dialect, text)},
+                payload {payloadType} NOT NULL,
+                {Columns(variant, dialect, textType)},
                 created_at TIMESTAMPTZ NOT NULL DEFAULT now())
             """;
         yield return $"""
             CREATE TABLE {variant.StatusTable} (
                 event_id UUID PRIMARY KEY REFERENCES {variant.Table} (id) ON DELETE CASCADE,
-                status {text} NOT NULL CHECK (status IN ({statuses})),
+                status {textType} NOT NULL CHECK (status IN ({statuses})),
                 updated_at TIMESTAMPTZ NOT NULL DEFAULT now())
             """;
         yield return $"""
             CREATE TABLE {variant.ArchiveTable} (
                 id UUID PRIMARY KEY,
                 archived_at TIMESTAMPTZ NOT NULL DEFAULT now(),
-                payload {payload} NOT NULL,
+                payload {payloadType} NOT NULL,
                 event_type {type},
                 authority_id UUID,
                 created_at TIMESTAMPTZ NOT NULL,
-                train_id {text})
+                train_id {textType})
             """;
         yield return $"""
             CREATE TABLE {variant.LedgerTable} (
@@ -70,7 +70,7 @@ internal static class TrainSchema
             "index on statuses",
             $"CREATE INDEX {variant.StatusTable}_updated ON {variant.StatusTable} (status, updated_at)"
         );
-        if (variant.IsGenerated)
+        if (variant.HasGeneratedColumns)
         {
             var sql =
                 dialect == Dialect.CockroachDb
@@ -85,22 +85,22 @@ internal static class TrainSchema
     /// immutable.
     /// </summary>
     private static string GetEventTypeColumnType(TrainVariant variant, Dialect dialect) =>
-        variant.IsGenerated && dialect == Dialect.PostgreSql ? "TEXT" : "event_type";
+        variant.HasGeneratedColumns && dialect == Dialect.PostgreSql ? "TEXT" : "event_type";
 
-    private static string Columns(TrainVariant variant, Dialect dialect, string text)
+    private static string Columns(TrainVariant variant, Dialect dialect, string textType)
     {
-        if (!variant.IsGenerated)
-            return $"event_type event_type NOT NULL, authority_id UUID NOT NULL, train_id {text}";
+        if (!variant.HasGeneratedColumns)
+            return $"event_type event_type NOT NULL, authority_id UUID NOT NULL, train_id {textType}";
 
         var type =
             dialect == Dialect.CockroachDb
                 ? "event_type event_type AS ((payload->>'eventType')::event_type) STORED"
-                : $"event_type TEXT GENERATED ALWAYS AS (payload->>'eventType') STORED CHECK (event_type IN ({Types}))";
+                : $"event_type TEXT GENERATED ALWAYS AS (payload->>'eventType') STORED CHECK (event_type IN ({TypeLabels}))";
         var generated = dialect == Dialect.CockroachDb ? "AS" : "GENERATED ALWAYS AS";
         return $"""
             {type},
                 authority_id UUID {generated} ((payload->>'authorityId')::UUID) STORED,
-                train_id {text} {generated} (payload->'train'->>'trainId') STORED
+                train_id {textType} {generated} (payload->'train'->>'trainId') STORED
             """;
     }
 }

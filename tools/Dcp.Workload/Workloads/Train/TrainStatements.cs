@@ -7,59 +7,59 @@ internal sealed class TrainStatements
 {
     public TrainStatements(TrainVariant variant, bool skipsLocked = true)
     {
-        var (events, status) = (variant.Table, variant.StatusTable);
+        var (eventsTable, statusTable) = (variant.Table, variant.StatusTable);
         var payload = variant.IsJson ? "u.payload::JSONB" : "u.payload";
 
         // Payloads are sent as text and cast, because CockroachDB has no JSONB arrays.
-        InsertEvents = variant.IsGenerated
+        InsertEvents = variant.HasGeneratedColumns
             ? new Statement(
                 $"""
-                INSERT INTO {events} (payload, created_at)
+                INSERT INTO {eventsTable} (payload, created_at)
                 SELECT {payload}, u.created_at FROM unnest($1::TEXT[], $2::TIMESTAMPTZ[]) AS u (payload, created_at)
                 RETURNING id
                 """,
-                Statement.Texts,
-                Statement.Times
+                Statement.TextArray,
+                Statement.TimestampArray
             )
             : new Statement(
                 $"""
-                INSERT INTO {events} (payload, created_at, event_type, authority_id, train_id)
+                INSERT INTO {eventsTable} (payload, created_at, event_type, authority_id, train_id)
                 SELECT {payload}, u.created_at, u.event_type::event_type, u.authority_id, u.train_id
                 FROM unnest($1::TEXT[], $2::TIMESTAMPTZ[], $3::TEXT[], $4::UUID[], $5::TEXT[])
                     AS u (payload, created_at, event_type, authority_id, train_id)
                 RETURNING id
                 """,
-                Statement.Texts,
-                Statement.Times,
-                Statement.Texts,
-                Statement.Guids,
-                Statement.Texts
+                Statement.TextArray,
+                Statement.TimestampArray,
+                Statement.TextArray,
+                Statement.UuidArray,
+                Statement.TextArray
             );
 
         // The ledger row is part of this statement, so it needs no extra round trip and commits with the events.
         InsertStatuses = new Statement(
             $"""
             WITH ledger AS (INSERT INTO {variant.LedgerTable} (event_ids) VALUES ($1::UUID[]) RETURNING batch_id)
-            INSERT INTO {status} (event_id, status) SELECT u.id, 'PENDING' FROM unnest($1::UUID[]) AS u (id)
+            INSERT INTO {statusTable} (event_id, status) SELECT u.id, 'PENDING' FROM unnest($1::UUID[]) AS u (id)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
 
-        SelectOpen = CreateSelectOpen(status, skipsLocked);
+        SelectUnfinished = CreateSelectUnfinished(statusTable, skipsLocked);
         BeginProcessing = new Statement(
-            $"UPDATE {status} SET status = 'PROCESSING', updated_at = now() WHERE event_id = ANY($1)",
-            Statement.Guids
+            $"UPDATE {statusTable} SET status = 'PROCESSING', updated_at = now() WHERE event_id = ANY($1)",
+            Statement.UuidArray
         );
         EndProcessing = new Statement(
             $"""
-            UPDATE {status} SET status = CASE WHEN random() < 0.9 THEN 'COMPLETE' ELSE 'FAILED' END, updated_at = now()
+            UPDATE {statusTable} SET status = CASE WHEN random() < 0.9 THEN 'COMPLETE' ELSE 'FAILED' END, updated_at = now()
             WHERE event_id = ANY($1)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
 
         var states = string.Join(", ", TrainEvent.States.Select(s => $"'{s}'"));
-        var change = $"""
+        var newPayloadSql = $"""
             jsonb_set(
                     jsonb_set(payload{(
                 variant.IsJson ? "" : "::JSONB"
@@ -67,23 +67,23 @@ internal sealed class TrainStatements
                     ARRAY['state'], to_jsonb((ARRAY[{states}])[1 + floor({TrainEvent.States.Count} * random())::INT]))
             """;
         ChangePayloads = new Statement(
-            $"UPDATE {events} SET payload = {(variant.IsJson ? change : $"({change})::TEXT")} WHERE id = ANY($1)",
-            Statement.Guids
+            $"UPDATE {eventsTable} SET payload = {(variant.IsJson ? newPayloadSql : $"({newPayloadSql})::TEXT")} WHERE id = ANY($1)",
+            Statement.UuidArray
         );
 
-        SelectEnded = new Statement(
-            $"SELECT event_id FROM {status} WHERE status IN ('COMPLETE', 'FAILED') LIMIT $1 FOR UPDATE SKIP LOCKED",
+        SelectFinished = new Statement(
+            $"SELECT event_id FROM {statusTable} WHERE status IN ('COMPLETE', 'FAILED') LIMIT $1 FOR UPDATE SKIP LOCKED",
             Statement.Long
         );
         CopyToArchive = new Statement(
             $"""
             INSERT INTO {variant.ArchiveTable} (id, payload, event_type, authority_id, created_at, train_id)
-            SELECT id, payload, event_type, authority_id, created_at, train_id FROM {events} WHERE id = ANY($1)
+            SELECT id, payload, event_type, authority_id, created_at, train_id FROM {eventsTable} WHERE id = ANY($1)
             """,
-            Statement.Guids
+            Statement.UuidArray
         );
-        DeleteStatuses = new Statement($"DELETE FROM {status} WHERE event_id = ANY($1)", Statement.Guids);
-        DeleteEvents = new Statement($"DELETE FROM {events} WHERE id = ANY($1)", Statement.Guids);
+        DeleteStatuses = new Statement($"DELETE FROM {statusTable} WHERE event_id = ANY($1)", Statement.UuidArray);
+        DeleteEvents = new Statement($"DELETE FROM {eventsTable} WHERE id = ANY($1)", Statement.UuidArray);
     }
 
     /// <summary>Returns the new IDs.</summary>
@@ -93,7 +93,7 @@ internal sealed class TrainStatements
     public Statement InsertStatuses { get; }
 
     /// <summary>Selects unfinished events, given a limit and an offset.</summary>
-    public Statement SelectOpen { get; }
+    public Statement SelectUnfinished { get; }
 
     public Statement BeginProcessing { get; }
 
@@ -102,7 +102,7 @@ internal sealed class TrainStatements
 
     public Statement ChangePayloads { get; }
 
-    public Statement SelectEnded { get; }
+    public Statement SelectFinished { get; }
 
     public Statement CopyToArchive { get; }
 
@@ -114,18 +114,18 @@ internal sealed class TrainStatements
     /// Selects open events. With SKIP LOCKED, it takes the oldest unlocked ones. Otherwise it takes arbitrary ones, so
     /// that clients sometimes contend for rows but do not all queue behind the same lock.
     /// </summary>
-    private static Statement CreateSelectOpen(string status, bool skipsLocked) =>
+    private static Statement CreateSelectUnfinished(string statusTable, bool skipsLocked) =>
         skipsLocked
             ? new Statement(
                 $"""
-                SELECT event_id FROM {status} WHERE status IN ('PENDING', 'PROCESSING')
+                SELECT event_id FROM {statusTable} WHERE status IN ('PENDING', 'PROCESSING')
                 ORDER BY updated_at LIMIT $1 OFFSET $2 FOR UPDATE SKIP LOCKED
                 """,
                 Statement.Long,
                 Statement.Long
             )
             : new Statement(
-                $"SELECT event_id FROM {status} WHERE status IN ('PENDING', 'PROCESSING') LIMIT $1 OFFSET $2 FOR UPDATE",
+                $"SELECT event_id FROM {statusTable} WHERE status IN ('PENDING', 'PROCESSING') LIMIT $1 OFFSET $2 FOR UPDATE",
                 Statement.Long,
                 Statement.Long
             );

@@ -6,10 +6,16 @@ namespace Dcp.Workload.Workloads.Train;
 /// <param name="Name">The workload's name.</param>
 /// <param name="Table">The events table. Its name is the prefix of the other tables' names.</param>
 /// <param name="IsJson">True if the payload is JSONB, false if it is text.</param>
-/// <param name="IsGenerated">
+/// <param name="HasGeneratedColumns">
 /// True if type, authority and train are generated columns and the payload is indexed.
 /// </param>
-internal sealed record TrainVariant(string Name, string Table, string Description, bool IsJson, bool IsGenerated)
+internal sealed record TrainVariant(
+    string Name,
+    string Table,
+    string Description,
+    bool IsJson,
+    bool HasGeneratedColumns
+)
 {
     public static TrainVariant Jsonb { get; } =
         new(
@@ -17,7 +23,7 @@ internal sealed record TrainVariant(string Name, string Table, string Descriptio
             "events_jsonb",
             "train events: payload in JSONB with generated columns and an inverted index",
             IsJson: true,
-            IsGenerated: true
+            HasGeneratedColumns: true
         );
 
     public static TrainVariant JsonbManual { get; } =
@@ -26,7 +32,7 @@ internal sealed record TrainVariant(string Name, string Table, string Descriptio
             "events_jsonb_manual",
             "train events: payload in JSONB with plain columns and no inverted index",
             IsJson: true,
-            IsGenerated: false
+            HasGeneratedColumns: false
         );
 
     public static TrainVariant Text { get; } =
@@ -35,7 +41,7 @@ internal sealed record TrainVariant(string Name, string Table, string Descriptio
             "events_text",
             "train events: payload in text with plain columns",
             IsJson: false,
-            IsGenerated: false
+            HasGeneratedColumns: false
         );
 
     public static IReadOnlyList<TrainVariant> All { get; } = [Jsonb, JsonbManual, Text];

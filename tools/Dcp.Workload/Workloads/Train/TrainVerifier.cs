@@ -16,41 +16,41 @@ internal sealed class TrainVerifier(TrainVariant variant, NpgsqlConnection conne
         var (events, status, archive) = (variant.Table, variant.StatusTable, variant.ArchiveTable);
         var ledger = $"(SELECT unnest(event_ids) AS id FROM {variant.LedgerTable})";
         var allIds = $"(SELECT id FROM {events} UNION ALL SELECT id FROM {archive})";
-        var added = await queries.CountAsync(
+        var addedCount = await queries.CountAsync(
             $"SELECT coalesce(sum(cardinality(event_ids)), 0) FROM {variant.LedgerTable}",
             cancellation
         );
-        var open = await queries.CountAsync($"SELECT count(*) FROM {events}", cancellation);
-        var archived = await queries.CountAsync($"SELECT count(*) FROM {archive}", cancellation);
-        var statuses = await queries.CountAsync($"SELECT count(*) FROM {status}", cancellation);
+        var eventCount = await queries.CountAsync($"SELECT count(*) FROM {events}", cancellation);
+        var archivedCount = await queries.CountAsync($"SELECT count(*) FROM {archive}", cancellation);
+        var statusCount = await queries.CountAsync($"SELECT count(*) FROM {status}", cancellation);
 
         await queries.CheckAsync(
             $"every event that was added is in {events} or in {archive}",
-            added,
+            addedCount,
             $"SELECT l.id::TEXT FROM {ledger} AS l LEFT JOIN {allIds} AS e ON e.id = l.id WHERE e.id IS NULL",
             cancellation
         );
         await queries.CheckAsync(
             $"no event appears more than once in {events} and {archive}",
-            open + archived,
+            eventCount + archivedCount,
             $"SELECT id::TEXT || ', ' || count(*)::TEXT || ' times' FROM {allIds} AS e GROUP BY id HAVING count(*) > 1",
             cancellation
         );
         await queries.CheckAsync(
             "every event is recorded in the ledger",
-            open + archived,
+            eventCount + archivedCount,
             $"SELECT e.id::TEXT FROM {allIds} AS e LEFT JOIN {ledger} AS l ON l.id = e.id WHERE l.id IS NULL",
             cancellation
         );
         await queries.CheckAsync(
             "no event was added twice",
-            added,
+            addedCount,
             $"SELECT id::TEXT FROM {ledger} AS l GROUP BY id HAVING count(*) > 1",
             cancellation
         );
         await queries.CheckAsync(
             $"every event in {events} has exactly one status",
-            open,
+            eventCount,
             $"""
             SELECT e.id::TEXT || ', ' || count(s.event_id)::TEXT || ' statuses'
             FROM {events} AS e LEFT JOIN {status} AS s ON s.event_id = e.id GROUP BY e.id HAVING count(s.event_id) <> 1
@@ -59,13 +59,13 @@ internal sealed class TrainVerifier(TrainVariant variant, NpgsqlConnection conne
         );
         await queries.CheckAsync(
             $"every status belongs to an event in {events}",
-            statuses,
+            statusCount,
             $"SELECT s.event_id::TEXT FROM {status} AS s LEFT JOIN {events} AS e ON e.id = s.event_id WHERE e.id IS NULL",
             cancellation
         );
         await queries.CheckAsync(
             $"every status is one of {string.Join(", ", TrainEvent.Statuses)}",
-            statuses,
+            statusCount,
             $"""
             SELECT event_id::TEXT || ', ' || status FROM {status}
             WHERE status NOT IN ({string.Join(", ", TrainEvent.Statuses.Select(s => $"'{s}'"))})

@@ -47,7 +47,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
             100_000_000,
             "initial number of events, half PENDING and half PROCESSING"
         ),
-        TableInitializer.Fresh,
+        TableInitializer.FreshFlag,
     ];
 
     public string MainTable => variant.Table;
@@ -62,7 +62,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         CancellationToken cancellation
     ) =>
         new TrainInitializer(connection, dialect, variant, arguments.GetLong(TrainArguments.Events), progress).RunAsync(
-            arguments.IsSet(TableInitializer.FreshName),
+            arguments.IsSet(TableInitializer.FreshFlagName),
             cancellation
         );
 

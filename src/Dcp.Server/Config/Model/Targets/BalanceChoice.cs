@@ -1,8 +1,8 @@
 namespace Dcp.Server.Config;
 
 /// <summary>A policy with its parameter.</summary>
-/// <param name="Draws">The number of targets that <see cref="BalanceKind.Random"/> draws.</param>
-public readonly record struct BalanceChoice(BalanceKind Kind, int Draws = BalanceChoice.DefaultDraws)
+/// <param name="DrawCount">The number of targets that <see cref="BalanceKind.Random"/> draws.</param>
+public readonly record struct BalanceChoice(BalanceKind Kind, int DrawCount = BalanceChoice.DefaultDraws)
 {
     public const int DefaultDraws = 2;
 

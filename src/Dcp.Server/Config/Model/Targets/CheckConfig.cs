@@ -39,11 +39,11 @@ public sealed record CheckConfig
 
     public string Query { get; init; } = "SELECT 1";
 
-    /// <summary>The required text in the first cell of the answer; null if any answer is accepted.</summary>
-    public string? Expect { get; init; }
+    /// <summary>The required text in the first cell of the result; null if any result is accepted.</summary>
+    public string? ExpectedValue { get; init; }
 
     /// <summary>The required status of an HTTP check; null for 200 to 399.</summary>
-    public int? Status { get; init; }
+    public int? ExpectedStatus { get; init; }
 
     /// <summary>The port of an agent that reports the target's state; null for none.</summary>
     public int? AgentPort { get; init; }

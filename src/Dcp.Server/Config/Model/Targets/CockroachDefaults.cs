@@ -6,8 +6,10 @@ namespace Dcp.Server.Config;
 /// </summary>
 internal static class CockroachDefaults
 {
-    /// <summary>The key that brings the defaults of others, which it takes away with another value.</summary>
-    internal const string Key = "flavor";
+    /// <summary>
+    /// The key under which flavor's default overrides are stored, so that another flavor can remove them.
+    /// </summary>
+    internal const string FlavorKey = "flavor";
 
     private const int HttpPort = 8080;
     private const string ReadinessPath = "/health?ready=1";
@@ -20,7 +22,7 @@ internal static class CockroachDefaults
             Flavor = Flavor.CockroachDb,
             LoadBalanceHosts = new BalanceChoice(BalanceKind.LeastConn),
             Overrides = entry
-                .Overrides.With(Key, s => s with { RetriesDrained = true, MigratesSessions = true })
+                .Overrides.With(FlavorKey, s => s with { RetriesDrained = true, MigratesSessions = true })
                 .With("server_lifetime", s => s with { ServerLifetime = TimeSpan.FromMinutes(5) })
                 .With("server_lifetime_jitter", s => s with { ServerLifetimeJitter = 10 }),
             Check = entry.Check with { Method = s_httpCheck, Interval = TimeSpan.FromSeconds(1) },

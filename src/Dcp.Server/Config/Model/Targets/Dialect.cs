@@ -3,7 +3,7 @@ namespace Dcp.Server.Config;
 /// <summary>
 /// Everything that dcp does differently on CockroachDB, apart from an entry's <see cref="CockroachDefaults"/>. Other
 /// code asks for one of these properties, never for the product. An entry has the dialect of its <see cref="Flavor"/>.
-/// So has a server, except that with <see cref="Flavor.Auto"/> its login decides.
+/// A server has its entry's dialect, except with <see cref="Flavor.Auto"/>, where it is detected at login.
 /// </summary>
 internal sealed class Dialect(bool isCockroach)
 {
@@ -28,7 +28,7 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>SET is transactional, so a transaction's outcome shows the values without a query.</summary>
     internal bool HasTransactionalSet { get; } = !isCockroach;
 
-    /// <summary>Some versions reset the role with everything else.</summary>
+    /// <summary>In some versions, RESET ALL also resets the role.</summary>
     internal bool ResetAllMayResetRole { get; } = isCockroach;
 
     /// <summary>pg_settings tells what the session has set. Otherwise dcp compares values with defaults.</summary>
@@ -51,10 +51,14 @@ internal sealed class Dialect(bool isCockroach)
 
     // Other session state, and its reset
 
-    /// <summary>A reset can wait for the next request and share its packet. Otherwise each step goes alone.</summary>
+    /// <summary>
+    /// A reset can wait for the next request and share its packet. Otherwise each step takes a round trip.
+    /// </summary>
     internal bool CanPipelineReset { get; } = !isCockroach;
 
-    /// <summary>Otherwise dcp replaces DISCARD ALL, which is slow in some versions and fills others' log.</summary>
+    /// <summary>
+    /// DISCARD ALL is cheap. Otherwise dcp avoids it: it is slow in some versions, and floods the log in others.
+    /// </summary>
     internal bool HasFastDiscardAll { get; } = !isCockroach;
 
     /// <summary>dcp can use DISCARD SEQUENCES to hide other clients' currval and lastval.</summary>
@@ -63,7 +67,9 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>There are LISTEN, NOTIFY and a function that lists a session's channels.</summary>
     internal bool HasListen { get; } = !isCockroach;
 
-    /// <summary>Advisory locks can outlast a transaction. Otherwise dcp avoids pg_locks: it asks every node.</summary>
+    /// <summary>
+    /// Advisory locks can outlast a transaction. Otherwise dcp avoids pg_locks, which queries every node.
+    /// </summary>
     internal bool HasSessionLocks { get; } = !isCockroach;
 
     // Prepared statements

@@ -3,7 +3,7 @@ namespace Dcp.Server.Config;
 /// <summary>The kind of database, where dcp treats it differently.</summary>
 public enum Flavor
 {
-    /// <summary>dcp uses the servers' own answer, for everything that can be decided later.</summary>
+    /// <summary>dcp detects the product when a server logs in, for everything that can wait until then.</summary>
     Auto,
 
     PostgreSql,

@@ -49,10 +49,10 @@ public sealed record FrontendConfig
     public int Backlog { get; init; } = 1024;
 
     /// <summary>Log one line for each connection.</summary>
-    public bool Log { get; init; } = true;
+    public bool LogsConnections { get; init; } = true;
 
     /// <summary>If all other servers are down, use all backups, not only the first.</summary>
-    public bool AllBackups { get; init; }
+    public bool UsesAllBackups { get; init; }
 
     /// <summary>Time without any data once both sides are connected; zero for no limit.</summary>
     public TimeSpan IdleTimeout => TunnelTimeout ?? MinNonZero(ClientTimeout, ServerTimeout);

@@ -61,7 +61,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
                 );
         }
 
-        // An invalid one has already been reported.
+        // An invalid bind address has already been reported.
         if (!_settings.Has(FrontendKeys.Bind))
             problems.Error(at, $"{Title} has no bind address; add one, such as bind = *:5433");
         if (_servers.Count == 0)

@@ -36,9 +36,9 @@ public sealed record Locality(string Text)
     /// <summary>The number of tiers from the first different one on; 0 for the same place.</summary>
     public int DistanceTo(Locality other)
     {
-        var shared = 0;
-        while (shared < _tiers.Length && Array.IndexOf(other._tiers, _tiers[shared]) >= 0)
-            shared++;
-        return _tiers.Length - shared;
+        var sharedTiers = 0;
+        while (sharedTiers < _tiers.Length && Array.IndexOf(other._tiers, _tiers[sharedTiers]) >= 0)
+            sharedTiers++;
+        return _tiers.Length - sharedTiers;
     }
 }

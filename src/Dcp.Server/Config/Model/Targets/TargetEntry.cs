@@ -15,7 +15,7 @@ public sealed record TargetEntry
     public int Weight { get; init; } = 1;
 
     /// <summary>Used only if no other target is up.</summary>
-    public bool Backup { get; init; }
+    public bool IsBackup { get; init; }
 
     /// <summary>Limit of simultaneous connections; 0 for none.</summary>
     public int MaxConn { get; init; }
@@ -33,13 +33,13 @@ public sealed record TargetEntry
     public bool CheckSendsProxy { get; init; }
 
     /// <summary>The PROXY header for checks. As in HAProxy, a check with its own port sends none by default.</summary>
-    public ProxyProtocol CheckProxy =>
+    public ProxyProtocol CheckProxyProtocol =>
         CheckSendsProxy ? (SendProxy == ProxyProtocol.V2 ? ProxyProtocol.V2 : ProxyProtocol.V1)
         : Check.Method.Port is null ? SendProxy
         : ProxyProtocol.None;
 
     /// <summary>Out of service until changed on the console.</summary>
-    public bool Disabled { get; init; }
+    public bool IsDisabled { get; init; }
 
     public CheckConfig Check { get; init; } = CheckConfig.None;
 

@@ -10,7 +10,7 @@ public sealed record WebConfig
 
     public Position At { get; init; }
 
-    public IReadOnlyList<BindAddress> Listen { get; init; } = [];
+    public IReadOnlyList<BindAddress> ListenAddresses { get; init; } = [];
 
     public string TlsCertFile { get; init; } = "";
 
@@ -20,7 +20,7 @@ public sealed record WebConfig
     /// <summary>
     /// Protection that may be missing on addresses other than loopback: <c>no-auth</c>, <c>no-tls</c>.
     /// </summary>
-    public NameList Insecure { get; init; } = NameList.Empty;
+    public NameList InsecureOptions { get; init; } = NameList.Empty;
 
     public IReadOnlyList<WebUser> Users { get; init; } = [];
 

@@ -10,7 +10,9 @@ internal sealed class WebDraft(Position at, ProblemList problems)
     private const string User = "user";
     private const string Token = "token";
 
-    /// <summary>Tokens are generated, so a short one is a password, and a bad one.</summary>
+    /// <summary>
+    /// Minimum length of a token. Tokens should be generated, and a shorter one is probably a weak password.
+    /// </summary>
     private const int MinTokenLength = 16;
 
     private readonly SectionDraft<WebConfig> _settings = new(
@@ -33,7 +35,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
 
     public WebConfig Build()
     {
-        // An invalid one has already been reported.
+        // An invalid listen address has already been reported.
         if (!_settings.Has(WebKeys.Listen))
             problems.Error(at, "[web] has no listen address; add one, such as listen = 127.0.0.1:8404");
         return _settings.Model with { Users = [.. _users] };
@@ -49,7 +51,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
             "operator" => WebRole.Operator,
             _ => null,
         };
-        if (role is not { } secretText)
+        if (role is not { } validRole)
         {
             problems.Error(
                 entry.At,
@@ -85,9 +87,9 @@ internal sealed class WebDraft(Position at, ProblemList problems)
             );
         else if (secret?.IsMalformedScram == true)
             problems.Error(entry.At, $"[web]: {entryKind} {name}: malformed SCRAM-SHA-256 secret");
-        else if (_users.Find(user => user.Name == name && user.IsToken == isToken) is { } before)
-            problems.Error(entry.At, $"[web]: {entryKind} {name} is already defined at {before.At}");
+        else if (_users.Find(user => user.Name == name && user.IsToken == isToken) is { } existing)
+            problems.Error(entry.At, $"[web]: {entryKind} {name} is already defined at {existing.At}");
         else
-            _users.Add(new WebUser(name, secretText, secret, isToken, entry.At));
+            _users.Add(new WebUser(name, validRole, secret, isToken, entry.At));
     }
 }

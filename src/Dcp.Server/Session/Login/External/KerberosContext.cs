@@ -24,22 +24,24 @@ internal sealed partial class KerberosContext : IDisposable
     /// <summary>The name of the client, as <c>NAME@REALM</c>; null before it has proved it.</summary>
     internal string? Principal { get; private set; }
 
-    /// <summary>Null: the host has no such library, and <paramref name="problem"/> says so.</summary>
-    /// <param name="keyFile">Holds the service's key; empty: where the system has it.</param>
-    internal static KerberosContext? Open(string keyFile, out string problem)
+    /// <summary>
+    /// Creates a context. Returns null and sets <paramref name="problem"/> if the GSSAPI library is missing.
+    /// </summary>
+    /// <param name="keytabPath">The keytab with the service's key; empty for the system's default.</param>
+    internal static KerberosContext? Open(string keytabPath, out string problem)
     {
         problem = $"gss: could not load {Library}; install libgssapi-krb5-2 (Debian) or krb5-libs";
         if (!NativeLibrary.TryLoad(Library, out _))
             return null;
         problem = "";
-        if (keyFile.Length > 0)
-            _ = RegisterKeytab(keyFile);
+        if (keytabPath.Length > 0)
+            _ = RegisterKeytab(keytabPath);
         return new KerberosContext();
     }
 
     /// <summary>
-    /// Takes what the client has sent. Null: it goes on, or <see cref="Principal"/> is known. Otherwise the reason why
-    /// it is refused, for the log.
+    /// Processes a client's token. Returns the rejection reason for the log; null if negotiation continues or <see
+    /// cref="Principal"/> is now known.
     /// </summary>
     /// <param name="response">To be sent to the client; empty: nothing.</param>
     internal string? Accept(byte[] token, out byte[] response)

@@ -7,21 +7,21 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Lets a directory server check a password. The entry's name is made from the user's name (simple bind) or found by a
-/// search (search and bind); then a bind with that name checks the password. Any thread; blocks none.
+/// search (search and bind); then a bind with that name checks the password. Any thread; never blocks.
 /// </summary>
 internal static class Ldap
 {
     /// <summary>Null if the password is correct. Otherwise the reason, for the log.</summary>
     /// <param name="timeout">Time limit for the whole check, in equal parts for each server; zero is none.</param>
     internal static async Task<string?> CheckAsync(
-        string text,
+        string optionsText,
         string user,
         string password,
         TimeSpan timeout,
         TimeProvider clock
     )
     {
-        if (LdapOptions.Parse(text, out var error) is not { } options)
+        if (LdapOptions.Parse(optionsText, out var error) is not { } options)
             return $"ldap: {error}";
         var serverTimeout = timeout > TimeSpan.Zero ? timeout / options.Servers.Count : Timeout.InfiniteTimeSpan;
         var reason = "ldap: no server responded";
@@ -61,7 +61,7 @@ internal static class Ldap
         CancellationToken cancellation
     )
     {
-        var name = options.Prefix + EscapeName(user) + options.Suffix;
+        var distinguishedName = options.Prefix + EscapeName(user) + options.Suffix;
         if (options.BaseDn is not null)
         {
             var result = await connection.BindAsync(options.BindDn, options.BindPassword, cancellation);
@@ -69,20 +69,20 @@ internal static class Ldap
                 return $"ldap: could not bind for the search: result {(int)result}";
             var escaped = LdapFilter.Escape(user);
             var filter = options.Filter?.Replace("$username", escaped, StringComparison.Ordinal)
-                ?? $"({options.Attribute}={escaped})";
+                ?? $"({options.SearchAttribute}={escaped})";
             switch (await connection.SearchAsync(options, filter, cancellation))
             {
                 case null:
                     return "ldap: invalid search filter";
                 case [var found]:
-                    name = found;
+                    distinguishedName = found;
                     break;
                 case { Count: var count }:
                     return $"ldap: {(count == 0 ? "no entry" : "more than one entry")} for the user";
             }
         }
 
-        return await connection.BindAsync(name, password, cancellation) switch
+        return await connection.BindAsync(distinguishedName, password, cancellation) switch
         {
             LdapResult.Success => null,
             LdapResult.InvalidCredentials => "ldap: password does not match",

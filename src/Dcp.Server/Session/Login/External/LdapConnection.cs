@@ -18,18 +18,18 @@ internal sealed class LdapConnection : IAsyncDisposable
     /// <summary>Limit of entries in a search result. A second one is already an error.</summary>
     private const int MaxEntries = 2;
 
-    private static readonly Asn1Tag s_bind = new(TagClass.Application, 0);
-    private static readonly Asn1Tag s_bindResponse = new(TagClass.Application, 1);
-    private static readonly Asn1Tag s_search = new(TagClass.Application, 3);
-    private static readonly Asn1Tag s_entry = new(TagClass.Application, 4);
-    private static readonly Asn1Tag s_searchDone = new(TagClass.Application, 5);
-    private static readonly Asn1Tag s_reference = new(TagClass.Application, 19);
-    private static readonly Asn1Tag s_extended = new(TagClass.Application, 23);
-    private static readonly Asn1Tag s_extendedResponse = new(TagClass.Application, 24);
+    private static readonly Asn1Tag s_bindRequestTag = new(TagClass.Application, 0);
+    private static readonly Asn1Tag s_bindResponseTag = new(TagClass.Application, 1);
+    private static readonly Asn1Tag s_searchRequestTag = new(TagClass.Application, 3);
+    private static readonly Asn1Tag s_searchEntryTag = new(TagClass.Application, 4);
+    private static readonly Asn1Tag s_searchDoneTag = new(TagClass.Application, 5);
+    private static readonly Asn1Tag s_searchReferenceTag = new(TagClass.Application, 19);
+    private static readonly Asn1Tag s_extendedRequestTag = new(TagClass.Application, 23);
+    private static readonly Asn1Tag s_extendedResponseTag = new(TagClass.Application, 24);
 
     private readonly TcpClient _socket;
     private Stream _stream;
-    private int _lastId;
+    private int _lastMessageId;
 
     private LdapConnection(TcpClient socket)
     {
@@ -55,9 +55,9 @@ internal sealed class LdapConnection : IAsyncDisposable
                 : await NameLookup.GetAddressesAsync(server).WaitAsync(cancellation);
             await socket.ConnectAsync(addresses, options.Port, cancellation);
             LdapConnection connection = new(socket);
-            if (options.StartTls)
+            if (options.UsesStartTls)
                 await connection.StartTlsAsync(cancellation);
-            if (options.StartTls || options.UsesLdaps)
+            if (options.UsesStartTls || options.UsesLdaps)
                 await connection.EncryptAsync(server, cancellation);
             return connection;
         }
@@ -74,7 +74,7 @@ internal sealed class LdapConnection : IAsyncDisposable
         await SendAsync(
             writer =>
             {
-                using (writer.PushSequence(s_bind))
+                using (writer.PushSequence(s_bindRequestTag))
                 {
                     writer.WriteInteger(3);
                     writer.WriteOctetString(Encoding.UTF8.GetBytes(name));
@@ -83,7 +83,7 @@ internal sealed class LdapConnection : IAsyncDisposable
             },
             cancellation
         );
-        return ReadResult(await ReceiveAsync(cancellation), s_bindResponse);
+        return ReadResult(await ReceiveAsync(cancellation), s_bindResponseTag);
     }
 
     /// <summary>The names of entries that match a filter, at most two. Null if the filter is invalid.</summary>
@@ -93,7 +93,7 @@ internal sealed class LdapConnection : IAsyncDisposable
         var isFilterValid = false;
         var request = EncodeMessage(writer =>
         {
-            using (writer.PushSequence(s_search))
+            using (writer.PushSequence(s_searchRequestTag))
             {
                 writer.WriteOctetString(Encoding.UTF8.GetBytes(options.BaseDn!));
                 writer.WriteEncodedValue([0x0A, 1, (byte)options.Scope]);
@@ -114,19 +114,19 @@ internal sealed class LdapConnection : IAsyncDisposable
         {
             var response = await ReceiveAsync(cancellation);
             var tag = response.PeekTag();
-            if (tag.HasSameClassAndValue(s_reference))
+            if (tag.HasSameClassAndValue(s_searchReferenceTag))
             {
                 response.ReadEncodedValue();
             }
-            else if (tag.HasSameClassAndValue(s_entry))
+            else if (tag.HasSameClassAndValue(s_searchEntryTag))
             {
-                names.Add(Encoding.UTF8.GetString(response.ReadSequence(s_entry).ReadOctetString()));
+                names.Add(Encoding.UTF8.GetString(response.ReadSequence(s_searchEntryTag).ReadOctetString()));
                 if (names.Count > MaxEntries)
                     throw new IOException("the directory server returned more entries than requested");
             }
             else
             {
-                var result = ReadResult(response, s_searchDone);
+                var result = ReadResult(response, s_searchDoneTag);
                 return result is LdapResult.Success or LdapResult.SizeLimitExceeded
                     ? names
                     : throw new IOException($"the directory server rejected the search: result {(int)result}");
@@ -145,12 +145,12 @@ internal sealed class LdapConnection : IAsyncDisposable
         await SendAsync(
             writer =>
             {
-                using (writer.PushSequence(s_extended))
+                using (writer.PushSequence(s_extendedRequestTag))
                     writer.WriteOctetString("1.3.6.1.4.1.1466.20037"u8, new Asn1Tag(TagClass.ContextSpecific, 0));
             },
             cancellation
         );
-        var result = ReadResult(await ReceiveAsync(cancellation), s_extendedResponse);
+        var result = ReadResult(await ReceiveAsync(cancellation), s_extendedResponseTag);
         if (result != LdapResult.Success)
             throw new IOException($"the directory server refused TLS: result {(int)result}");
     }
@@ -168,7 +168,7 @@ internal sealed class LdapConnection : IAsyncDisposable
         AsnWriter writer = new(AsnEncodingRules.BER);
         using (writer.PushSequence())
         {
-            writer.WriteInteger(++_lastId);
+            writer.WriteInteger(++_lastMessageId);
             write(writer);
         }
 
@@ -185,7 +185,7 @@ internal sealed class LdapConnection : IAsyncDisposable
         {
             AsnReader message = new(await ReadMessageAsync(cancellation), AsnEncodingRules.BER);
             var envelope = message.ReadSequence();
-            if (envelope.TryReadInt32(out var id) && id == _lastId)
+            if (envelope.TryReadInt32(out var id) && id == _lastMessageId)
                 return envelope;
             if (id == 0)
                 throw new IOException("the directory server closed the connection");

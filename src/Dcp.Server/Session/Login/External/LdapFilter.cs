@@ -88,14 +88,14 @@ internal ref struct LdapFilter
             return false;
         var item = _text.Slice(_position, end);
         _position += end;
-        var equals = item.IndexOf('=');
-        if (equals < 1)
+        var equalsIndex = item.IndexOf('=');
+        if (equalsIndex < 1)
             return false;
-        var kind = item[equals - 1];
-        var attribute = (kind is '>' or '<' or '~' ? item[..(equals - 1)] : item[..equals]).ToString();
+        var kind = item[equalsIndex - 1];
+        var attribute = (kind is '>' or '<' or '~' ? item[..(equalsIndex - 1)] : item[..equalsIndex]).ToString();
         if (kind == ':' || attribute.Length == 0)
             return false;
-        var value = item[(equals + 1)..];
+        var value = item[(equalsIndex + 1)..];
         if (kind is '>' or '<' or '~')
             return TryWriteComparison(
                 kind == '>' ? 5
@@ -156,15 +156,15 @@ internal ref struct LdapFilter
         List<byte> bytes = [];
         while (!text.IsEmpty)
         {
-            var escape = text.IndexOf('\\');
-            var plain = escape < 0 ? text : text[..escape];
+            var backslashIndex = text.IndexOf('\\');
+            var plain = backslashIndex < 0 ? text : text[..backslashIndex];
             bytes.AddRange(Encoding.UTF8.GetBytes(plain.ToString()));
-            if (escape < 0)
+            if (backslashIndex < 0)
                 break;
             if (
-                text.Length < escape + 3
+                text.Length < backslashIndex + 3
                 || !byte.TryParse(
-                    text.Slice(escape + 1, 2),
+                    text.Slice(backslashIndex + 1, 2),
                     System.Globalization.NumberStyles.HexNumber,
                     null,
                     out var code
@@ -172,7 +172,7 @@ internal ref struct LdapFilter
             )
                 return null;
             bytes.Add(code);
-            text = text[(escape + 3)..];
+            text = text[(backslashIndex + 3)..];
         }
 
         return [.. bytes];

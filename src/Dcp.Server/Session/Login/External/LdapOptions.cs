@@ -21,7 +21,7 @@ internal sealed record LdapOptions
     public bool UsesLdaps { get; private init; }
 
     /// <summary>Encrypted on request (StartTLS).</summary>
-    public bool StartTls { get; private init; }
+    public bool UsesStartTls { get; private init; }
 
     /// <summary>
     /// The text before and after the user's name that makes the entry's name, for logins without a search.
@@ -30,7 +30,7 @@ internal sealed record LdapOptions
 
     public string Suffix { get; private init; } = "";
 
-    /// <summary>The place where the search for the user's entry begins; null for logins without a search.</summary>
+    /// <summary>The base DN of the search for the user's entry; null for logins without a search.</summary>
     public string? BaseDn { get; private init; }
 
     /// <summary>The name with which dcp logs in to search; empty to search anonymously.</summary>
@@ -38,7 +38,7 @@ internal sealed record LdapOptions
 
     public string BindPassword { get; private init; } = "";
 
-    public string Attribute { get; private init; } = "uid";
+    public string SearchAttribute { get; private init; } = "uid";
 
     /// <summary>
     /// The search filter, with <c>$username</c> in it; null to compare the attribute with the user's name.
@@ -65,7 +65,7 @@ internal sealed record LdapOptions
             error = "unterminated quoted string";
         else if (error.Length == 0 && options.Servers.Count == 0)
             error = "either ldapserver or ldapurl is required";
-        else if (error.Length == 0 && options is { UsesLdaps: true, StartTls: true })
+        else if (error.Length == 0 && options is { UsesLdaps: true, UsesStartTls: true })
             error = "ldaps and ldaptls are mutually exclusive";
         if (error.Length > 0)
             return null;
@@ -74,9 +74,9 @@ internal sealed record LdapOptions
 
     private LdapOptions WithOption(string word, ref string error)
     {
-        var equals = word.IndexOf('=', StringComparison.Ordinal);
-        var name = equals < 0 ? word : word[..equals];
-        var value = equals < 0 ? "" : word[(equals + 1)..];
+        var equalsIndex = word.IndexOf('=', StringComparison.Ordinal);
+        var name = equalsIndex < 0 ? word : word[..equalsIndex];
+        var value = equalsIndex < 0 ? "" : word[(equalsIndex + 1)..];
         switch (name)
         {
             case "ldapserver":
@@ -92,7 +92,7 @@ internal sealed record LdapOptions
             case "ldapscheme":
                 return this with { UsesLdaps = value == "ldaps" };
             case "ldaptls":
-                return this with { StartTls = value == "1" };
+                return this with { UsesStartTls = value == "1" };
             case "ldapprefix":
                 return this with { Prefix = value };
             case "ldapsuffix":
@@ -104,7 +104,7 @@ internal sealed record LdapOptions
             case "ldapbindpasswd":
                 return this with { BindPassword = value };
             case "ldapsearchattribute":
-                return this with { Attribute = value };
+                return this with { SearchAttribute = value };
             case "ldapsearchfilter":
                 return this with { Filter = value };
             case "ldapurl":
@@ -118,8 +118,8 @@ internal sealed record LdapOptions
     /// <summary><c>ldap[s]://HOST[:PORT]/BASE[?[ATTRIBUTE][?[SCOPE][?FILTER]]]</c>.</summary>
     private LdapOptions WithUrl(string url, ref string error)
     {
-        var encrypted = url.StartsWith("ldaps://", StringComparison.Ordinal);
-        if (!encrypted && !url.StartsWith("ldap://", StringComparison.Ordinal))
+        var isLdaps = url.StartsWith("ldaps://", StringComparison.Ordinal);
+        if (!isLdaps && !url.StartsWith("ldap://", StringComparison.Ordinal))
         {
             error = "ldapurl must begin with ldap:// or ldaps://";
             return this;
@@ -137,11 +137,11 @@ internal sealed record LdapOptions
 
         return this with
         {
-            UsesLdaps = encrypted,
+            UsesLdaps = isLdaps,
             Servers = [hostAndPort.DnsSafeHost],
             Port = hostAndPort.Port > 0 ? hostAndPort.Port : 0,
             BaseDn = parts is [{ Length: > 0 } @base, ..] ? @base : BaseDn,
-            Attribute = parts is [_, { Length: > 0 } attribute, ..] ? attribute : Attribute,
+            SearchAttribute = parts is [_, { Length: > 0 } attribute, ..] ? attribute : SearchAttribute,
             Scope = (parts is [_, _, var scope, ..] ? scope : "") switch
             {
                 "sub" => LdapScope.Sub,

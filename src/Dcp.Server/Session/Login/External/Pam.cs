@@ -14,7 +14,7 @@ internal static unsafe partial class Pam
     private const string Library = "libpam.so.0";
     private const int Success = 0;
     private const int ConversationError = 19;
-    private const int RemoteHost = 4;
+    private const int RemoteHostItem = 4;
     private const int PromptEchoOff = 1;
     private const int PromptEchoOn = 2;
 
@@ -35,7 +35,7 @@ internal static unsafe partial class Pam
         {
             return Run(user, password, address);
         }
-        catch (Exception missing) when (missing is DllNotFoundException or EntryPointNotFoundException)
+        catch (Exception exception) when (exception is DllNotFoundException or EntryPointNotFoundException)
         {
             return $"pam cannot be used: {Library} is not installed";
         }
@@ -51,7 +51,7 @@ internal static unsafe partial class Pam
             if (result != Success)
                 return $"pam_start failed with {result}";
             if (address is not null)
-                _ = SetItem(handle, RemoteHost, address);
+                _ = SetItem(handle, RemoteHostItem, address);
             result = Authenticate(handle, 0);
             if (result == Success)
                 result = AccountManagement(handle, 0);
@@ -74,14 +74,14 @@ internal static unsafe partial class Pam
         for (var i = 0; i < count; i++)
         {
             if (messages[i]->Style is PromptEchoOff or PromptEchoOn)
-                replies[i].Text = Copy((byte*)data);
+                replies[i].Text = CopyToNative((byte*)data);
         }
 
         *responses = replies;
         return Success;
     }
 
-    private static byte* Copy(byte* text)
+    private static byte* CopyToNative(byte* text)
     {
         var bytes = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(text);
         var copy = (byte*)NativeMemory.AllocZeroed((nuint)bytes.Length + 1);

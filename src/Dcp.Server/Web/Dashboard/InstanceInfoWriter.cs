@@ -8,7 +8,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// <c>GET /api/facts</c>: data that rarely changes. The command to connect, the time of the last reload, and the
 /// problems on this host as in SHOW PROBLEMS. Any thread.
 /// </summary>
-internal sealed class FactsWriter(IPoolerControl control)
+internal sealed class InstanceInfoWriter(IPoolerControl control)
 {
     internal byte[] Write() => JsonObjects.Write(Write);
 

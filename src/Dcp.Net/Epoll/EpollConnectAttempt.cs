@@ -6,7 +6,7 @@ using Dcp.Net.Interop;
 namespace Dcp.Net.Epoll;
 
 /// <summary>A connection attempt, with its time limit.</summary>
-internal sealed unsafe class EpollConnect : IReadyHandler
+internal sealed unsafe class EpollConnectAttempt : IReadyHandler
 {
     /// <summary>
     /// If the backlog of a Unix socket's listener is full, connecting fails at once, and no event reports when there is
@@ -21,12 +21,12 @@ internal sealed unsafe class EpollConnect : IReadyHandler
     private readonly TaskCompletionSource<ConnectResult> _result = new();
     private readonly ulong _token;
 
-    /// <summary>The kernel has refused to report the result of the attempt, for this reason.</summary>
+    /// <summary>The error from adding the socket to epoll, if any.</summary>
     private readonly SocketError _watchError;
     private ReactorTimer? _timeoutTimer;
     private ReactorTimer? _retryTimer;
 
-    private EpollConnect(EpollReactor reactor, Socket socket, SocketAddress address)
+    private EpollConnectAttempt(EpollReactor reactor, Socket socket, SocketAddress address)
     {
         _reactor = reactor;
         _socket = socket;
@@ -44,12 +44,12 @@ internal sealed unsafe class EpollConnect : IReadyHandler
     {
         if (reactor.IsStopping)
             return new(ConnectResult.Failed(SocketError.OperationAborted));
-        EpollConnect connect;
+        EpollConnectAttempt attempt;
         try
         {
             var socket = SocketFactory.Create(endPoint, settings);
             socket.Blocking = false;
-            connect = new EpollConnect(reactor, socket, endPoint.Serialize());
+            attempt = new EpollConnectAttempt(reactor, socket, endPoint.Serialize());
         }
         catch (SocketException e)
         {
@@ -57,12 +57,12 @@ internal sealed unsafe class EpollConnect : IReadyHandler
         }
 
         if (timeout > TimeSpan.Zero)
-            connect._timeoutTimer = reactor.Schedule(timeout, () => connect.Complete(SocketError.TimedOut));
-        if (connect._watchError == SocketError.Success)
-            connect.TryConnect();
+            attempt._timeoutTimer = reactor.Schedule(timeout, () => attempt.Complete(SocketError.TimedOut));
+        if (attempt._watchError == SocketError.Success)
+            attempt.TryConnect();
         else
-            connect.Complete(connect._watchError);
-        return new(connect._result.Task);
+            attempt.Complete(attempt._watchError);
+        return new(attempt._result.Task);
     }
 
     void IReadyHandler.OnReady(uint events)

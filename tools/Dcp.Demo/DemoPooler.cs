@@ -7,14 +7,14 @@ using Npgsql;
 namespace Dcp.Demo;
 
 /// <summary>A <c>dcp serve</c> child process in front of the demo's database, with a generated configuration.</summary>
-internal sealed class ManagedPool : IAsyncDisposable
+internal sealed class DemoPooler : IAsyncDisposable
 {
     private const string ConsoleUser = "dcp_demo";
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     private readonly GuardedProcess _process;
 
-    private ManagedPool(GuardedProcess process, Uri uri, Uri consoleUri)
+    private DemoPooler(GuardedProcess process, Uri uri, Uri consoleUri)
     {
         _process = process;
         Uri = uri;
@@ -30,7 +30,7 @@ internal sealed class ManagedPool : IAsyncDisposable
 
     /// <exception cref="DatabaseUnavailableException">The pooler did not start, or cannot reach the
     /// database.</exception>
-    public static async Task<ManagedPool> StartAsync(
+    public static async Task<DemoPooler> StartAsync(
         IWorkloadDatabase database,
         int poolSize,
         int connections,
@@ -39,22 +39,22 @@ internal sealed class ManagedPool : IAsyncDisposable
     {
         cancellation.ThrowIfCancellationRequested();
         var uri = PostgresUri.Parse(database.UserUri.OriginalString);
-        var target = uri.Settings;
-        var name = target.Database ?? target.Username ?? "";
+        var uriSettings = uri.Settings;
+        var databaseName = uriSettings.Database ?? uriSettings.Username ?? "";
         var consolePassword = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         var port = FreePort.Find();
         var directory = GuardedProcess.CreateDirectory("dcp-pool-");
         var users = $"""
-            {Quote(target.Username)} {Quote(target.Password)}
+            {Quote(uriSettings.Username)} {Quote(uriSettings.Password)}
             {Quote(ConsoleUser)} {Quote(consolePassword)}
 
             """;
         var settings = $"""
             [databases]
-            {Quote(name)} = host={string.Join(',', uri.Hosts.Select(host => host.Host))} port={string.Join(
+            {Quote(databaseName)} = host={string.Join(',', uri.Hosts.Select(host => host.Host))} port={string.Join(
                 ',',
                 uri.Hosts.Select(host => host.Port)
-            )} dbname={Quote(name, '\'')}{GetFlavorSettings(database)}
+            )} dbname={Quote(databaseName, '\'')}{GetFlavorSettings(database)}
 
             [pgbouncer]
             listen_addr = 127.0.0.1
@@ -66,19 +66,19 @@ internal sealed class ManagedPool : IAsyncDisposable
             pool_mode = transaction
             default_pool_size = {poolSize}
             max_client_conn = {connections + 50}
-            server_tls_sslmode = {FormatTlsMode(target.SslMode)}
-            server_tls_ca_file = {target.RootCertificate}
+            server_tls_sslmode = {FormatTlsMode(uriSettings.SslMode)}
+            server_tls_ca_file = {uriSettings.RootCertificate}
 
             """;
         await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), users, CancellationToken.None);
         await File.WriteAllTextAsync(Path.Combine(directory, "dcp.ini"), settings, CancellationToken.None);
-        IReadOnlyList<string> command = [.. ProcessLauncher.Program, "serve", Path.Combine(directory, "dcp.ini")];
+        IReadOnlyList<string> command = [.. ProcessLauncher.SelfCommand, "serve", Path.Combine(directory, "dcp.ini")];
         var process = await GuardedProcess.StartAsync(directory, owner: null, "TERM", StopTimeout, command);
         try
         {
-            ManagedPool pool = new(
+            DemoPooler pool = new(
                 process,
-                CreateUri(target.Username, target.Password, port, name),
+                CreateUri(uriSettings.Username, uriSettings.Password, port, databaseName),
                 CreateUri(ConsoleUser, consolePassword, port, "pgbouncer")
             );
             await pool.WaitUntilReadyAsync(cancellation);

@@ -1,7 +1,7 @@
 namespace Dcp.Server.Config.Hba;
 
 /// <summary>The kind of connection that a rule applies to, which is its first word.</summary>
-internal enum HbaConnection
+internal enum HbaConnectionType
 {
     /// <summary>Unix sockets.</summary>
     Local,

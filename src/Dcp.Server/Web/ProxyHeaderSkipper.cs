@@ -13,7 +13,7 @@ namespace Dcp.Server.Web;
 /// port, and others do not. Because the header is optional, a client could have written it, so its address is ignored.
 /// </summary>
 /// <param name="timeout">Time limit for the first bytes.</param>
-internal sealed class ProxiedRequests(IPoolerControl control, TimeProvider clock, TimeSpan timeout)
+internal sealed class ProxyHeaderSkipper(IPoolerControl control, TimeProvider clock, TimeSpan timeout)
 {
     internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
@@ -23,13 +23,13 @@ internal sealed class ProxiedRequests(IPoolerControl control, TimeProvider clock
         )
         {
             using CancellationTokenSource deadline = new(timeout, clock);
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(
+            using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
                 deadline.Token,
                 connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default
             );
             try
             {
-                await SkipHeaderAsync(connection.Transport.Input, limit.Token).ConfigureAwait(false);
+                await SkipHeaderAsync(connection.Transport.Input, linkedSource.Token).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is OperationCanceledException or IOException)
             {

@@ -4,11 +4,11 @@ namespace Dcp.Server.Config;
 /// Chooses another database entry for the clients of certain applications (by_application). The first matching name
 /// counts, and a name may end with <c>*</c>.
 /// </summary>
-public sealed class ApplicationEntries
+public sealed class ApplicationRoutes
 {
-    public static readonly ApplicationEntries None = new("", []);
+    public static readonly ApplicationRoutes None = new("", []);
 
-    private ApplicationEntries(string text, IReadOnlyList<(string Application, string Entry)> routes) =>
+    private ApplicationRoutes(string text, IReadOnlyList<(string Application, string Entry)> routes) =>
         (Text, Routes) = (text, routes);
 
     /// <summary>The list as written.</summary>
@@ -17,7 +17,7 @@ public sealed class ApplicationEntries
     public IReadOnlyList<(string Application, string Entry)> Routes { get; }
 
     /// <summary>Null if the text is not a list of <c>application:entry</c>.</summary>
-    public static ApplicationEntries? Parse(string text)
+    public static ApplicationRoutes? Parse(string text)
     {
         List<(string, string)> routes = [];
         foreach (var route in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
@@ -28,10 +28,10 @@ public sealed class ApplicationEntries
             routes.Add((route[..colon].TrimEnd(), route[(colon + 1)..].TrimStart()));
         }
 
-        return routes.Count == 0 ? null : new ApplicationEntries(text, routes);
+        return routes.Count == 0 ? null : new ApplicationRoutes(text, routes);
     }
 
-    /// <summary>The entry for an application; null for the requested one.</summary>
+    /// <summary>The entry for an application; null if no route matches.</summary>
     public string? Find(string application)
     {
         foreach (var (name, entry) in Routes)

@@ -5,7 +5,7 @@ using Dcp.Net.Interop;
 namespace Dcp.Net.Uring;
 
 /// <summary>A connection attempt, with its time limit.</summary>
-internal sealed unsafe class UringConnect : ICompletionHandler
+internal sealed unsafe class UringConnectAttempt : ICompletionHandler
 {
     private readonly UringReactor _reactor;
     private readonly AddressFamily _family;
@@ -16,7 +16,7 @@ internal sealed unsafe class UringConnect : ICompletionHandler
     private ReactorTimer? _timeoutTimer;
     private SocketError? _cancelReason;
 
-    private UringConnect(UringReactor reactor, int fd, SocketAddress address)
+    private UringConnectAttempt(UringReactor reactor, int fd, SocketAddress address)
     {
         _reactor = reactor;
         _fd = fd;
@@ -35,19 +35,19 @@ internal sealed unsafe class UringConnect : ICompletionHandler
     {
         if (reactor.IsStopping)
             return new(ConnectResult.Failed(SocketError.OperationAborted));
-        UringConnect connect;
+        UringConnectAttempt attempt;
         try
         {
             var socket = SocketFactory.Create(endPoint, settings);
-            connect = new UringConnect(reactor, SocketFactory.DetachHandle(socket), endPoint.Serialize());
+            attempt = new UringConnectAttempt(reactor, SocketFactory.DetachHandle(socket), endPoint.Serialize());
         }
         catch (SocketException e)
         {
             return new(ConnectResult.Failed(e.SocketErrorCode));
         }
 
-        connect.Submit(timeout);
-        return new(connect._result.Task);
+        attempt.Submit(timeout);
+        return new(attempt._result.Task);
     }
 
     void ICompletionHandler.OnCompleted(UringOperation operation, int result, uint flags)
