@@ -3,7 +3,7 @@ using Dcp.Wire;
 namespace Dcp.Server.Telemetry;
 
 /// <summary>
-/// Why a connection was closed: a text for people, and a label for <c>dcp_connection_closed_total</c> and SHOW CLOSES.
+/// The reason why a connection was closed: a text for people, and a label for <c>dcp_connection_closed_total</c> and SHOW CLOSES.
 /// Dashboards and alerts select by the label, so it must not change when the text does.
 /// </summary>
 /// <remarks>

@@ -1,4 +1,3 @@
-using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Packaging;
 

@@ -175,7 +175,7 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             $"select string_agg(pid::text, ',') from pg_stat_activity where datname = '{database}' and application_name = 'dcp listens'"
         )!;
 
-    private static Task WaitUntilNoListenersAsync(NpgsqlConnection direct, string database) =>
+    private static Task<string> WaitUntilNoListenersAsync(NpgsqlConnection direct, string database) =>
         Eventually.MatchAsync(() => GetListenerPidsAsync(direct, database), string.IsNullOrEmpty, seconds: 30);
 
     private static ConcurrentQueue<string> RecordNotifications(NpgsqlConnection connection)

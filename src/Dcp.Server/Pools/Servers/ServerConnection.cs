@@ -4,7 +4,6 @@ using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 

@@ -146,8 +146,11 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
     internal void Invalidate() => (_inputLength, _schema) = (-1, null);
 
-    /// <summary>Analyzes any SQL text of the request. The analysis of the first text is cached.</summary>
-    internal SqlAnalysis Analyze(ReadOnlySpan<byte> sql) => sql.Overlaps(Sql) ? _analysis : session.Analyze(sql);
+    /// <summary>Analyzes any SQL text of the request. That of a first Query, Parse or Bind is cached.</summary>
+    internal SqlAnalysis Analyze(ReadOnlySpan<byte> sql) =>
+        Type is FrontendCode.Query or FrontendCode.Parse or FrontendCode.Bind && sql.Overlaps(Sql)
+            ? _analysis
+            : session.Analyze(sql);
 
     /// <summary>The number of requests that have begun; null if the input ends within a message.</summary>
     internal int? CountPipelined()

@@ -104,7 +104,7 @@ internal sealed class AbandonedServer
 
     private async Task RunAsync()
     {
-        CloseReason? reason = CloseReason.InternalError;
+        var reason = CloseReason.InternalError;
         try
         {
             reason = await DrainAsync() ?? await RollBackAsync();

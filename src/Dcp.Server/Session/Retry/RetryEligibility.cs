@@ -107,8 +107,9 @@ internal static class RetryEligibility
     /// </summary>
     private static bool IsRetriableStatement(ClientRequest request)
     {
-        if (request.IsSimple || !request.Analysis.HasAny(SqlTraits.Dml))
-            return request.Analysis.HasAny(SqlTraits.Dml);
+        var isDml = (request.IsSimple ? request.Analysis : request.Analyze(request.Sql)).HasAny(SqlTraits.Dml);
+        if (request.IsSimple || !isDml)
+            return isDml;
 
         StatementHeader.TryRead(request.Type, request.Body, out var firstHeader);
         var messages = request.Messages;
