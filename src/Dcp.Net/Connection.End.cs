@@ -58,10 +58,7 @@ public abstract partial class Connection
         NotifyOwner();
     }
 
-    /// <summary>
-    /// Handles a failure of receiving or sending, after which the connection is broken. If <paramref
-    /// name="isSendFailure"/> is true, the pending send is over.
-    /// </summary>
+    /// <summary>Breaks the connection after a failure. If sending has failed, the pending send is over.</summary>
     private protected void OnFailed(SocketError error, bool isSendFailure)
     {
         if (isSendFailure)

@@ -49,18 +49,6 @@ public abstract partial class Connection
     /// </summary>
     private protected virtual void DetachDescriptor(Action<int> onDetached) => onDetached(DetachDescriptor());
 
-    /// <summary>Adds input that arrived before this connection was created.</summary>
-    internal unsafe void Preload(ReadOnlySpan<byte> bytes)
-    {
-        if (bytes.IsEmpty)
-            return;
-        fixed (byte* data = bytes)
-        {
-            _input.OpenWindow(data, bytes.Length, Reactor.BlockPool);
-            _input.CloseWindow(Reactor.BlockPool);
-        }
-    }
-
     private void CompleteHandoff()
     {
         var onHandedOff = _onHandedOff!;

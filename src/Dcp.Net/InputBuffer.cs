@@ -54,6 +54,9 @@ internal unsafe struct InputBuffer
     /// <summary>Puts bytes in front of the unread ones.</summary>
     internal void Prepend(ReadOnlySpan<byte> bytes, BlockPool pool)
     {
+        if (bytes.IsEmpty)
+            return;
+
         var block = pool.Rent(bytes.Length + Length);
         block.Append(bytes);
         block.Append(Unread);

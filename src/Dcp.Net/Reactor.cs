@@ -119,7 +119,7 @@ public abstract class Reactor
     public void Adopt(int descriptor, ReadOnlySpan<byte> input, Action<Connection> onAdopted)
     {
         var connection = OpenDescriptor(descriptor);
-        connection.Preload(input);
+        connection.PrependInput(input);
         onAdopted(connection);
         connection.EnsureReceiving();
     }

@@ -64,7 +64,7 @@ internal sealed class MemoryConnection(
     /// <summary>
     /// Does the pending work. Any callback may move the connection to another thread, which then owns it.
     /// </summary>
-    public void Process(MemoryChoices choices)
+    public void Process(SchedulingRandom choices)
     {
         Interlocked.Exchange(ref _isScheduled, 0);
         var home = _homeReactor;
@@ -138,7 +138,7 @@ internal sealed class MemoryConnection(
 
     private protected override void Attach() => Register();
 
-    private void Send(MemoryChoices choices)
+    private void Send(SchedulingRandom choices)
     {
         if (_sendBlock is not { } block)
             return;
@@ -164,7 +164,7 @@ internal sealed class MemoryConnection(
         OnSent(accepted);
     }
 
-    private unsafe void Deliver(MemoryChoices choices)
+    private unsafe void Deliver(SchedulingRandom choices)
     {
         if (!_isReceiving)
             return;

@@ -28,7 +28,7 @@ internal sealed class MemoryListener(
         return ValueTask.CompletedTask;
     }
 
-    internal MemoryReactor NextReactor(MemoryChoices choices) =>
+    internal MemoryReactor NextReactor(SchedulingRandom choices) =>
         choices.IsShuffled
             ? reactors[choices.Pick(reactors.Length)]
             : reactors[(int)((uint)Interlocked.Increment(ref _lastReactorIndex) % reactors.Length)];

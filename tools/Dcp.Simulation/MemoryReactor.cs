@@ -16,7 +16,7 @@ public sealed class MemoryReactor : Reactor
     private readonly HashSet<Connection> _connections = [];
     private readonly MemoryLoop _loop;
 
-    internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, MemoryChoices choices)
+    internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, SchedulingRandom choices)
         : base(index, clock)
     {
         _transport = transport;
@@ -24,7 +24,7 @@ public sealed class MemoryReactor : Reactor
         _loop = new MemoryLoop(this);
     }
 
-    internal MemoryChoices Choices { get; }
+    internal SchedulingRandom Choices { get; }
 
     internal MemoryLoop Loop => _loop;
 
@@ -141,7 +141,7 @@ public sealed class MemoryReactor : Reactor
         RunReady();
         RunTimers();
         RunPosted();
-        DrainIncoming();
+        MoveScheduledToRunnable();
         for (var i = 0; i < _runnable.Count; i++)
             Dispatch(_runnable[i].Item);
         _runnable.Clear();
@@ -160,7 +160,7 @@ public sealed class MemoryReactor : Reactor
     private void RunRandomStep()
     {
         RunReady();
-        DrainIncoming();
+        MoveScheduledToRunnable();
         switch (Choices.Pick(2 + Math.Min(_runnable.Count, 4)))
         {
             case 0:
@@ -178,7 +178,7 @@ public sealed class MemoryReactor : Reactor
         }
     }
 
-    private void DrainIncoming()
+    private void MoveScheduledToRunnable()
     {
         for (var n = _scheduled.Count; n > 0 && _scheduled.TryDequeue(out var connection); n--)
             _runnable.Add(new(connection));

@@ -26,7 +26,7 @@ public sealed class MemoryTransport : Transport
     {
         _settings = settings ?? MemorySettings.Default;
         _clock = _settings.Clock is null ? new MemoryClock() : null;
-        Choices = new MemoryChoices(_settings.Seed, _settings.SplitSeed);
+        Choices = new SchedulingRandom(_settings.Seed, _settings.SplitSeed);
         _reactors = [.. Enumerable.Range(0, _settings.Reactors).Select(CreateReactor)];
         TestReactor = CreateReactor(_settings.Reactors);
         _allReactors = [.. _reactors, TestReactor];
@@ -50,7 +50,7 @@ public sealed class MemoryTransport : Transport
     /// </summary>
     internal MemoryReactor TestReactor { get; }
 
-    internal MemoryChoices Choices { get; }
+    internal SchedulingRandom Choices { get; }
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
         _listeners.Bind(endPoint, settings, onAccepted, _reactors);
@@ -227,7 +227,7 @@ public sealed class MemoryTransport : Transport
     }
 
     private MemoryReactor CreateReactor(int index) =>
-        new(this, index, Clock, _clock is null ? new MemoryChoices(null) : Choices);
+        new(this, index, Clock, _clock is null ? new SchedulingRandom(null) : Choices);
 
     private MemoryReactor? ChooseRunnable(ref int next)
     {

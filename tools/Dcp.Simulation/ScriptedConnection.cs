@@ -25,7 +25,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
 
     public MemoryReactor? HomeReactor => _homeReactor;
 
-    public void Process(MemoryChoices choices)
+    public void Process(SchedulingRandom choices)
     {
         _isScheduled = false;
         Send();

@@ -58,11 +58,11 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
             return [];
         var old = before[table].ToLookup(GetKey);
         return now[table]
-            .Select(row => (Row: row, Rate: GetRates(row, old[GetKey(row)].FirstOrDefault())))
+            .Select(row => (Row: row, Rate: CreateRateLookup(row, old[GetKey(row)].FirstOrDefault())))
             .OrderByDescending(entry => Cost(entry.Rate));
     }
 
-    private Func<string, double> GetRates(TopRow row, TopRow? old) =>
+    private Func<string, double> CreateRateLookup(TopRow row, TopRow? old) =>
         column => Math.Max(0, row.Number(column) - (old?.Number(column) ?? 0)) / seconds;
 
     private static double Cost(Func<string, double> rate) => rate("questions") + rate("cleanings");

@@ -115,7 +115,7 @@ internal static class Watchdog
     }
 
     /// <summary>
-    /// Whether 'dcp cluster join' has set up the watchdog here. An administrator's setup is left alone.
+    /// True if 'dcp cluster join' has set up the watchdog here. An administrator's setup is left alone.
     /// </summary>
     internal static bool IsManaged =>
         File.Exists(SettingsPath)

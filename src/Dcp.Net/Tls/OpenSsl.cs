@@ -147,10 +147,10 @@ internal static unsafe partial class OpenSsl
     internal static partial nint Control(nint ssl, int command, nint number, byte* pointer);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_set_alpn_protos")]
-    internal static partial int SetProtocols(nint ssl, byte* protocols, uint length);
+    internal static partial int SetAlpnProtocols(nint ssl, byte* protocols, uint length);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_get0_alpn_selected")]
-    internal static partial void GetProtocol(nint ssl, byte** protocol, uint* length);
+    internal static partial void GetSelectedAlpn(nint ssl, byte** protocol, uint* length);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_do_handshake")]
     internal static partial int DoHandshake(nint ssl);
@@ -198,7 +198,7 @@ internal static unsafe partial class OpenSsl
     /// Returns the length of the encoded certificate in bytes. It is written to *target unless that is null.
     /// </summary>
     [LibraryImport(Crypto, EntryPoint = "i2d_X509")]
-    internal static partial int WriteCertificate(nint certificate, byte** target);
+    internal static partial int EncodeCertificate(nint certificate, byte** target);
 
     [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_get0_cert")]
     internal static partial nint GetPeerCertificate(nint store);
@@ -246,7 +246,7 @@ internal static unsafe partial class OpenSsl
     internal static partial nint NewBio(nint method);
 
     [LibraryImport(Crypto, EntryPoint = "BIO_set_init")]
-    internal static partial void SetBioReady(nint bio, int ready);
+    internal static partial void SetBioInitialized(nint bio, int ready);
 
     [LibraryImport(Crypto, EntryPoint = "BIO_set_flags")]
     internal static partial void SetBioFlags(nint bio, int flags);

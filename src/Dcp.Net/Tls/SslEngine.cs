@@ -29,7 +29,7 @@ internal sealed unsafe class SslEngine : IDisposable
     private static readonly Lazy<nint> s_bioMethod = new(NewBioMethod);
 
     private readonly CertificateVerifier? _verifier;
-    private readonly SslApplicationProtocol? _protocol;
+    private readonly SslApplicationProtocol? _configuredAlpn;
     private readonly string? _host;
     private nint _ssl;
     private byte* _input;
@@ -41,14 +41,14 @@ internal sealed unsafe class SslEngine : IDisposable
     private SslEngine(SslContext context, CertificateVerifier? verifier, SslApplicationProtocol? protocol, string? host)
     {
         _verifier = verifier;
-        _protocol = protocol;
+        _configuredAlpn = protocol;
         _host = host;
         _ssl = OpenSsl.New(context.DangerousGetHandle());
         GC.KeepAlive(context);
         if (_ssl == 0)
             throw new InvalidOperationException("OpenSSL could not allocate a connection");
         var bio = OpenSsl.NewBio(s_bioMethod.Value);
-        OpenSsl.SetBioReady(bio, 1);
+        OpenSsl.SetBioInitialized(bio, 1);
         OpenSsl.SetBio(_ssl, bio, bio);
     }
 
@@ -67,7 +67,7 @@ internal sealed unsafe class SslEngine : IDisposable
     /// <summary>The other end's certificate; null if there is none.</summary>
     internal X509Certificate2? PeerCertificate { get; private set; }
 
-    internal bool IsAccepting => _host is null;
+    internal bool IsServer => _host is null;
 
     /// <summary>
     /// The secrets of TLS 1.3 for the server's and the client's data; empty if only OpenSSL has them.
@@ -98,10 +98,10 @@ internal sealed unsafe class SslEngine : IDisposable
         {
             byte* name;
             uint length;
-            OpenSsl.GetProtocol(_ssl, &name, &length);
+            OpenSsl.GetSelectedAlpn(_ssl, &name, &length);
             ReadOnlySpan<byte> selected = new(name, (int)length);
             return selected.IsEmpty ? default
-                : _protocol is { } configured && selected.SequenceEqual(configured.Protocol.Span) ? configured
+                : _configuredAlpn is { } configured && selected.SequenceEqual(configured.Protocol.Span) ? configured
                 : new SslApplicationProtocol(selected.ToArray());
         }
     }
@@ -127,7 +127,7 @@ internal sealed unsafe class SslEngine : IDisposable
             return engine;
         byte[] list = [(byte)protocol.Protocol.Length, .. protocol.Protocol.Span];
         fixed (byte* first = list)
-            _ = OpenSsl.SetProtocols(engine._ssl, first, (uint)list.Length);
+            _ = OpenSsl.SetAlpnProtocols(engine._ssl, first, (uint)list.Length);
         return engine;
     }
 
@@ -136,7 +136,7 @@ internal sealed unsafe class SslEngine : IDisposable
     /// itself.</param>
     internal static void RegisterCallbacks(nint context, bool exportsSecrets)
     {
-        OpenSsl.SetVerifyCallback(context, &OnCertificate, 0);
+        OpenSsl.SetVerifyCallback(context, &OnVerifyCertificate, 0);
         OpenSsl.SetCertificateCallback(context, &OnClientHello, 0);
         if (exportsSecrets)
             OpenSsl.SetKeyLog(context, &OnSecret);
@@ -323,7 +323,7 @@ internal sealed unsafe class SslEngine : IDisposable
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int OnAlpnSelect(nint ssl, byte** chosen, byte* length, byte* offered, uint size, nint argument)
     {
-        if (t_current!._protocol is not { } configured)
+        if (t_current!._configuredAlpn is not { } configured)
             return AlpnRejected + 1; // No ALPN response.
         for (uint offset = 0; offset + 1 + offered[offset] <= size; offset += 1u + offered[offset])
         {
@@ -338,7 +338,7 @@ internal sealed unsafe class SslEngine : IDisposable
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int OnCertificate(nint store, nint argument)
+    private static int OnVerifyCertificate(nint store, nint argument)
     {
         try
         {
@@ -373,11 +373,11 @@ internal sealed unsafe class SslEngine : IDisposable
 
     private static X509Certificate2 Read(nint certificate)
     {
-        var bytes = new byte[OpenSsl.WriteCertificate(certificate, null)];
+        var bytes = new byte[OpenSsl.EncodeCertificate(certificate, null)];
         fixed (byte* first = bytes)
         {
             var next = first;
-            _ = OpenSsl.WriteCertificate(certificate, &next);
+            _ = OpenSsl.EncodeCertificate(certificate, &next);
         }
 
         return X509CertificateLoader.LoadCertificate(bytes);

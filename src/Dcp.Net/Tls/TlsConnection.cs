@@ -96,7 +96,7 @@ public sealed class TlsConnection : WrappedConnection
         if (!CanImport)
             throw new NotSupportedException(OpenSsl.LoadError);
         TlsConnection connection = new(inner, state);
-        connection.Preload(input);
+        connection.PrependInput(input);
         connection.EnsureReceiving();
         return connection;
     }
@@ -212,7 +212,7 @@ public sealed class TlsConnection : WrappedConnection
         }
 
         // After its handshake, a server has already sent tickets, encrypted with the same key.
-        var isServer = engine.IsAccepting;
+        var isServer = engine.IsServer;
         var sentRecordCount = isServer ? (ulong)TlsRecord.Count(lastHandshakeOutput) : 0;
         Tls13Records records = new(
             isServer,

@@ -58,7 +58,7 @@ internal sealed class TlsHandshake
     private async Task<TlsResult> HandshakeAsync()
     {
         byte[]? record = [];
-        if (_engine.IsAccepting && (record = await ReadRecordAsync(isFirst: true)) is null)
+        if (_engine.IsServer && (record = await ReadRecordAsync(isFirst: true)) is null)
             return NoRecordFailure();
         while (true)
         {

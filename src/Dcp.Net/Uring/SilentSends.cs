@@ -11,7 +11,7 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
     private Entry[] _entries = new Entry[64];
     private int _count;
 
-    /// <summary>Whether other work depends on one of these sends, so that the reactor must not sleep yet.</summary>
+    /// <summary>True if other work depends on one of these sends, so that the reactor must not sleep yet.</summary>
     internal bool HasWaiter
     {
         get

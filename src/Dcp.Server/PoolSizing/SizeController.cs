@@ -22,7 +22,7 @@ internal sealed class SizeController
     /// <summary>The smallest elasticity for which another server is worth its cost.</summary>
     private const double MinElasticity = 0.1;
 
-    /// <summary>How far the probed sizes lie above and below the center, as a fraction of the center.</summary>
+    /// <summary>The distance of the probed sizes from the center, as a fraction of the center.</summary>
     private const double ProbeDistance = 0.15;
 
     /// <summary>The smallest elasticity with which the size continues to grow.</summary>
@@ -41,7 +41,7 @@ internal sealed class SizeController
 
     private const int MaxRestWindows = 8;
 
-    private readonly SizeWindow _window = new();
+    private readonly ThroughputWindow _window = new();
     private readonly SizeGain _gain = new();
     private readonly SizeNoise _noise = new();
     private double _center;
@@ -62,7 +62,7 @@ internal sealed class SizeController
         _center = bounds.InitialSize;
         Phase = SizePhase.Growing;
         Size = Center;
-        _window.Begin(hasSizeChanged: true, SizeWindow.RoughScale);
+        _window.Begin(hasSizeChanged: true, ThroughputWindow.ShortWindowFraction);
     }
 
     internal SizeBounds Bounds { get; private set; }
@@ -286,7 +286,7 @@ internal sealed class SizeController
         Phase = phase;
         _window.Begin(
             hasSizeChanged: size != Size,
-            phase == SizePhase.Growing ? SizeWindow.RoughScale : _noise.WindowScale
+            phase == SizePhase.Growing ? ThroughputWindow.ShortWindowFraction : _noise.WindowScale
         );
         Size = size;
     }

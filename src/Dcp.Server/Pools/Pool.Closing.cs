@@ -48,9 +48,7 @@ internal sealed partial class Pool
     internal CloseReason? CancelPause(ServerConnection server) =>
         WithLock(_ => server.CloseReason == CloseReason.Paused ? server.CloseReason = null : server.CloseReason);
 
-    /// <summary>
-    /// Closes connections that listen for clients. Others replace them if they are still needed. Any thread.
-    /// </summary>
+    /// <summary>Closes the shared LISTEN connections. Those still needed are replaced. Any thread.</summary>
     internal void CloseListeners(CloseReason reason)
     {
         foreach (ServerConnection server in WithLock(static scheduler => scheduler.ListeningServers.ToArray()))

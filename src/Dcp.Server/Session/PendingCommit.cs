@@ -13,7 +13,7 @@ namespace Dcp.Server.Session;
 internal struct PendingCommit
 {
     internal const SqlTraits WriteTraits =
-        SqlTraits.UsesSequence | SqlTraits.CodeWrites | SqlTraits.ChangesSchema | SqlTraits.SignalsBackend;
+        SqlTraits.UsesSequence | SqlTraits.CalledCodeWrites | SqlTraits.ChangesSchema | SqlTraits.SignalsBackend;
 
     /// <summary>SELECT INTO counts as <see cref="StateEffects.TempObjects"/>, whichever table it creates.</summary>
     private const StateEffects WriteEffects =

@@ -29,7 +29,7 @@ internal enum SqlTraits : ushort
     UsesAdvisoryLock = 1 << 5,
 
     /// <summary>The text may wait for an advisory lock.</summary>
-    WaitsForLock = 1 << 6,
+    WaitsForAdvisoryLock = 1 << 6,
 
     /// <summary>The text cancels or ends a process by its id.</summary>
     SignalsBackend = 1 << 7,
@@ -52,10 +52,10 @@ internal enum SqlTraits : ushort
     HostDependent = 1 << 12,
 
     /// <summary>The text may run code that contains a writing statement, also through a view or a policy.</summary>
-    CodeWrites = 1 << 13,
+    CalledCodeWrites = 1 << 13,
 
     /// <summary>The text may run code that changes a setting only until the end of the transaction.</summary>
-    CodeSetsLocally = 1 << 14,
+    CalledCodeSetsLocal = 1 << 14,
 
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
     Inherited =
@@ -63,8 +63,8 @@ internal enum SqlTraits : ushort
         | HostDependent
         | UsesSequence
         | UsesAdvisoryLock
-        | WaitsForLock
+        | WaitsForAdvisoryLock
         | ChangesSchema
-        | CodeWrites
-        | CodeSetsLocally,
+        | CalledCodeWrites
+        | CalledCodeSetsLocal,
 }

@@ -6,7 +6,7 @@ namespace Dcp.Server.Targets;
 /// <content>The targets and their state: configuration, names, health checks, and operators' commands.</content>
 internal sealed partial class TargetSet
 {
-    /// <summary>How long a new connection waits for the lookup of a previously resolved name.</summary>
+    /// <summary>The time for which a new connection waits for the lookup of a previously resolved name.</summary>
     private static readonly TimeSpan s_lookupTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TargetServices _services;

@@ -3,8 +3,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Telemetry;
 
 /// <summary>
-/// The reason why a connection was closed: a text for people, and a label for <c>dcp_connection_closed_total</c> and SHOW CLOSES.
-/// Dashboards and alerts select by the label, so it must not change when the text does.
+/// The reason why a connection was closed: a text for people, and a label for <c>dcp_connection_closed_total</c> and
+/// SHOW CLOSES. Dashboards and alerts select by the label, so it must not change when the text does.
 /// </summary>
 /// <remarks>
 /// The values are in <c>CloseReason.Table.cs</c>. They are objects and not members of an enum, because some carry a

@@ -72,11 +72,11 @@ public sealed class ScramServer
         if (identity.Length > 0)
             return Fail("client uses authorization identity, but it is not supported");
         _clientFirstBare = reader.Rest;
-        if (!reader.TryReadAny(out var name, out _))
+        if (!reader.TryReadAny(out var attribute, out _))
             return Fail("malformed client-first-message");
-        if (name == 'm')
+        if (attribute == 'm')
             return Fail("client requires an unsupported SCRAM extension");
-        if (name != 'n' || !reader.TryRead('r', out var clientNonce))
+        if (attribute != 'n' || !reader.TryRead('r', out var clientNonce))
             return Fail("malformed client-first-message");
         if (!ScramReader.IsPrintable(clientNonce))
             return Fail("non-printable characters in SCRAM nonce");

@@ -76,7 +76,7 @@ public sealed class JdbcTests(PostgresFixture postgres)
     [Fact]
     public async Task Jdbc_works_with_its_defaults()
     {
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         var directory = System.IO.Directory.CreateTempSubdirectory("dcp-test-jdbc-").FullName;
         try
         {

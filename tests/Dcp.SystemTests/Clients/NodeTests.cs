@@ -46,7 +46,7 @@ public sealed class NodeTests(PostgresFixture postgres)
                 .Any(directory => directory.Length > 0 && System.IO.Directory.Exists(Path.Combine(directory, "pg"))),
             "no pg for Node here (npm install pg, with NODE_PATH)"
         );
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         var result = await Tool.RunAsync(
             "node",
             ["-", pooler.Uri],

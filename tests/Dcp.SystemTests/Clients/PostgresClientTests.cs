@@ -15,7 +15,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [InlineData("prepared")]
     public async Task Pgbench_works_in_every_protocol(string protocol)
     {
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         await BenchAsync(pooler, ["-i", "-s", "1", "-q"]);
         var result = await BenchAsync(pooler, ["-M", protocol, "-c", "8", "-j", "8", "-t", "25", "--no-vacuum"]);
         Assert.Equal(200, Tool.ParsePgbenchTransactionCount(result));
@@ -27,7 +27,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [InlineData("prepared")]
     public async Task Pgbench_works_with_pipelines(string protocol)
     {
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         var script = Path.GetTempFileName();
         try
         {
@@ -52,7 +52,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [Fact]
     public async Task A_dump_is_taken_and_restored_through_the_pooler()
     {
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         var targetDatabase = await postgres.CreateDatabaseAsync();
         const string sql =
             "create table t(a int primary key, b text); insert into t select g, repeat('x', g) from generate_series(1, 500) g; create view v as select * from t; create index on t(b);";
@@ -80,7 +80,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [Fact]
     public async Task Psql_s_internal_queries_work()
     {
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         const string sql = """
             create table t(a int primary key, b text);
             \copy t from program 'seq -f "%g,x" 1 100' with (format csv)
@@ -99,7 +99,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         Assert.Contains("UTF8", result.Output, StringComparison.Ordinal);
     }
 
-    private static async Task<ToolResult> BenchAsync(DriverPooler pooler, string[] arguments)
+    private static async Task<ToolResult> BenchAsync(PoolerForDriverTests pooler, string[] arguments)
     {
         var result = await Tool.PgbenchAsync(
             ["-h", "127.0.0.1", "-p", $"{pooler.Port}", "-U", Users.Scram, .. arguments, pooler.Database],

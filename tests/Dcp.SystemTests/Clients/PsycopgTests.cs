@@ -54,7 +54,7 @@ public sealed class PsycopgTests(PostgresFixture postgres)
     [Fact]
     public async Task Psycopg_works_with_its_defaults()
     {
-        await using var pooler = await DriverPooler.StartAsync(postgres);
+        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
         var result = await Tool.RunAsync("/usr/bin/python3", ["-", pooler.Uri], input: Program);
         Assert.True(result.ExitCode == 0, $"{result.Error}\n{pooler.Log}");
         Assert.Equal("done", result.Output.Trim());

@@ -85,37 +85,19 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
 
             // Each node is guaranteed 2 of the 12 connections. Only the first node has load.
             await using BackgroundLoad first = new(nodes[0], database, ClusterLimit);
-            await nodes[0]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha1|12|2|6|8|8|12|shared", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|6|8|8|12|shared");
 
             // The limit is divided fairly if another node needs as much.
             await using BackgroundLoad second = new(nodes[1], database, ClusterLimit);
-            await nodes[1]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha2|12|2|3|5|5|12|shared", StringComparison.Ordinal)
-                );
-            await nodes[0]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha1|12|2|3|5|5|12|shared", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[1], $"database {database}|ha2|12|2|3|5|5|12|shared");
+            await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|3|5|5|12|shared");
 
             // A node that is cut off has its guaranteed part. The others do not get it, because it may be in use.
             await hosts.SetLinkAsync(1, up: false);
-            await nodes[0]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha1|12|2|0|2|2|12|no quorum", StringComparison.Ordinal)
-                );
-            await nodes[1]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha1|12|2|3|5||", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|0|2|2|12|no quorum");
+            await WaitForBudgetAsync(nodes[1], $"database {database}|ha1|12|2|3|5||");
             await hosts.SetLinkAsync(1, up: true);
-            await nodes[0]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha1|12|2|3|5|5|12|shared", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|3|5|5|12|shared");
 
             // A crash leaves its part in doubt until the node is back.
             await nodes[0].KillAsync();
@@ -125,26 +107,17 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
                     budget.Contains("|ha1|12|2|3|5|||in doubt", StringComparison.Ordinal)
                 );
             nodes[0] = await StartAsync(hosts, 1, database, entry);
-            await nodes[1]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha2|12|2|6|8|8|12|shared", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[1], $"database {database}|ha2|12|2|6|8|8|12|shared");
 
             // A node without its corosync continues with its guaranteed part, and rejoins by itself.
             await hosts.StopCorosyncAsync(2);
-            await nodes[1]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|(this node)|12|2|0|2|2|12|alone", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[1], $"database {database}|(this node)|12|2|0|2|2|12|alone");
             await nodes[1]
                 .WaitForConsoleAsync("SHOW NODES", rows =>
                     rows.Contains("corosync is not running", StringComparison.Ordinal)
                 );
             await hosts.StartCorosyncAsync(2);
-            await nodes[1]
-                .WaitForConsoleAsync("SHOW BUDGET", budget =>
-                    budget.Contains($"database {database}|ha2|12|2|6|8|8|12|shared", StringComparison.Ordinal)
-                );
+            await WaitForBudgetAsync(nodes[1], $"database {database}|ha2|12|2|6|8|8|12|shared");
         }
         finally
         {
@@ -380,4 +353,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             return int.Parse(count!, CultureInfo.InvariantCulture);
         }
     }
+
+    private static async Task WaitForBudgetAsync(ClusterPooler node, string row) =>
+        await node.WaitForConsoleAsync("SHOW BUDGET", budget => budget.Contains(row, StringComparison.Ordinal));
 }

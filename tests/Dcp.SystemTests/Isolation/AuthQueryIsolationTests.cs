@@ -16,7 +16,7 @@ public sealed class AuthQueryIsolationTests(PostgresFixture postgres)
     [InlineData("in the startup packet")]
     public async Task A_clients_search_path_does_not_decide_who_may_log_in(string whereSet)
     {
-        ConnectionPath.SkipUnlessShared();
+        ConnectionPath.SkipUnlessServersAreShared();
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
         {
@@ -70,7 +70,7 @@ public sealed class AuthQueryIsolationTests(PostgresFixture postgres)
     [Fact]
     public async Task A_recreated_user_gets_no_session_of_the_dropped_one()
     {
-        ConnectionPath.SkipUnlessShared();
+        ConnectionPath.SkipUnlessServersAreShared();
         var database = await postgres.CreateDatabaseAsync();
         await using var admin = await postgres.ConnectAsync(database, Users.Admin);
         var config = PoolerConfig.For(

@@ -26,7 +26,7 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
     [Fact]
     public async Task Settings_of_the_connect_query_outlast_what_clients_do()
     {
-        ConnectionPath.SkipUnlessShared();
+        ConnectionPath.SkipUnlessServersAreShared();
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
             await admin.ExecuteAsync(
@@ -69,7 +69,7 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
     [InlineData("reset search_path")]
     public async Task A_client_that_resets_its_session_goes_back_to_the_connect_query(string reset)
     {
-        ConnectionPath.SkipUnlessShared();
+        ConnectionPath.SkipUnlessServersAreShared();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1));
         config.Databases["shop"] =
             $"host=127.0.0.1 port={postgres.Port} dbname=app connect_query='set search_path = shop'";

@@ -18,6 +18,6 @@ internal static class ConnectionPath
     public static int GetPoolSize(int sharedSize) => PoolMode == "session" ? 20 : sharedSize;
 
     /// <summary>Skips a test that only applies to transaction pooling.</summary>
-    public static void SkipUnlessShared() =>
+    public static void SkipUnlessServersAreShared() =>
         Assert.SkipUnless(PoolMode == "transaction", "This is about servers that are shared.");
 }

@@ -15,7 +15,7 @@ public sealed class LoginParametersTests(PostgresFixture postgres)
     [InlineData("RECONNECT")]
     public async Task A_client_that_logs_in_after_a_change_gets_the_new_database_s_parameters(string command)
     {
-        ConnectionPath.SkipUnlessShared();
+        ConnectionPath.SkipUnlessServersAreShared();
         var (blue, green) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
         await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
         await admin.ExecuteAsync(

@@ -53,11 +53,8 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
                 server pg1 127.0.0.2:{primary.Port} maxconn 100 check port {patroniPort}
                 server pg2 127.0.0.3:{standby.Port} maxconn 100 check port {patroniPort}
             """;
-        await File.WriteAllTextAsync(
-            _files["haproxy.cfg"],
-            $"{haproxyConfig}\n",
-            TestContext.Current.CancellationToken
-        );
+        var cancellation = TestContext.Current.CancellationToken;
+        await File.WriteAllTextAsync(_files["haproxy.cfg"], $"{haproxyConfig}\n", cancellation);
         await File.WriteAllTextAsync(
             _files["userlist.txt"],
             $"\"{Users.Trust}\" \"{Users.Password}\"\n\"{Users.Admin}\" \"{Users.Password}\"\n",

@@ -1,4 +1,3 @@
-
 namespace Dcp.SystemTests.Packaging;
 
 /// <summary>Installs the Debian package on complete hosts of each supported release.</summary>

@@ -23,7 +23,7 @@ public sealed class PostgresVersions : IAsyncDisposable
     private static string Root { get; } = Path.Combine(DcpBinary.Root, "artifacts", "postgres");
 
     /// <summary>
-    /// Whether the database's account can reach the programs. They cannot be copied elsewhere, because they look for
+    /// True if the database's account can reach the programs. They cannot be copied elsewhere, because they look for
     /// time zones where they were installed.
     /// </summary>
     private static bool IsReachable

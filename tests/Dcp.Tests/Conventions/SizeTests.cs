@@ -29,9 +29,6 @@ public sealed class SizeTests
             74,
         ["Dcp.SystemTests.LoadBalancing.SlowStartTests.A_recovered_server_gets_its_share_gradually"] = 74,
         ["Dcp.SystemTests.LoadBalancing.StatisticsTests.Every_column_matches_HAProxy_s"] = 100,
-        [
-            "Dcp.SystemTests.Cluster.ProcessGroupTests.A_limit_of_all_nodes_goes_where_it_is_needed_and_is_never_exceeded"
-        ] = 84,
         ["Dcp.SystemTests.Web.HaproxyCsvTests.Columns_stand_where_HAProxy_has_them_and_rows_are_the_same"] = 92,
         ["Dcp.SystemTests.Workload.Train.TrainVerifyTests.Verification_counts_and_names_damaged_rows"] = 72,
         ["Dcp.Tests.Admin.ShowTests.Databases_shows_entries_with_what_applies_to_them"] = 74,

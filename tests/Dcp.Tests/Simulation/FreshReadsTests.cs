@@ -4,7 +4,7 @@ using static Dcp.Tests.Simulation.ReadRoutingWorld;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Which commits a read on a standby must see, and the cost of that guarantee.</summary>
+/// <summary>The commits that a read on a standby must see, and the cost of that guarantee.</summary>
 public sealed class FreshReadsTests
 {
     private const string SessionConsistency = "statement reads_consistency=session";

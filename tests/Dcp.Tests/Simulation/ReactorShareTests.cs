@@ -1,6 +1,6 @@
 namespace Dcp.Tests.Simulation;
 
-/// <summary>How reactors share the servers of one pool.</summary>
+/// <summary>The way in which reactors share the servers of one pool.</summary>
 public sealed class ReactorShareTests
 {
     private const int ServerCount = 4;

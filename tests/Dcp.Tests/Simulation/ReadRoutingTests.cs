@@ -510,6 +510,31 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
+    [WholeRequests("a request that arrives message by message is planned from its first one")]
+    public async Task A_lock_in_a_batch_that_begins_with_Describe_moves_its_transaction_to_the_primary()
+    {
+        await using var world = Start("declared", out var standby);
+        var client = Login(world);
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "lock"u8, "echo pg_advisory_xact_lock(1)\0\0\0"u8);
+            FrontendMessages.WriteSync(output);
+        });
+        Assert.Null(client.ReadResponse().Error);
+        Assert.Null(client.Execute("begin read only").Error);
+        client.Send(output =>
+        {
+            FrontendMessages.WriteDescribe(output, ObjectKind.Statement, "lock"u8);
+            FrontendMessages.WriteBind(output, "", "lock", [], [], []);
+            FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteSync(output);
+        });
+        Assert.Null(client.ReadResponse().Error);
+        Assert.Equal((1, 0), CountExecuted(world, standby, "echo"));
+        client.Execute("rollback");
+    }
+
+    [Fact]
     public async Task With_CockroachDB_follower_reads_are_used_unless_the_client_has_seen_newer_data()
     {
         const string showModeSql = "show default_transaction_use_follower_reads";

@@ -33,7 +33,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
 
     internal Connection Connection { get; }
 
-    /// <summary>Whether the login has completed.</summary>
+    /// <summary>True if the login has completed.</summary>
     internal bool IsLoggedIn { get; private set; }
 
     /// <summary>The pooler has closed the connection, or it broke, or we closed it.</summary>
@@ -62,7 +62,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     /// <summary>Every message from now on, as text, if the test sets a list.</summary>
     internal List<string>? Transcript { get; set; }
 
-    /// <summary>Whether exactly this many bytes of an incomplete message have arrived, header included.</summary>
+    /// <summary>True if exactly this many bytes of an incomplete message have arrived, header included.</summary>
     internal bool HasPartialMessage(int bytes) => _partialLength == bytes;
 
     /// <summary>Received notifications.</summary>

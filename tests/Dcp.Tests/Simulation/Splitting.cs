@@ -10,7 +10,7 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 internal static class Splitting
 {
-    private static readonly int s_base = int.Parse(
+    private static readonly int s_baseSeed = int.Parse(
         Environment.GetEnvironmentVariable("DCP_SPLIT_SEED") ?? "0",
         CultureInfo.InvariantCulture
     );
@@ -19,7 +19,7 @@ internal static class Splitting
     internal static int? GetSeed() =>
         IsMarked<WholeMessagesAttribute>()
             ? null
-            : (TestContext.Current.Test?.TestDisplayName ?? "").Aggregate(s_base, (hash, letter) =>
+            : (TestContext.Current.Test?.TestDisplayName ?? "").Aggregate(s_baseSeed, (hash, letter) =>
                 (hash * 31) + letter
             );
 

@@ -46,11 +46,11 @@ public sealed class PatroniResponseTests
             Assert.True(IsUnfinished((HttpHeaders + PrimaryJson)[..length]));
         Assert.False(IsUnfinished(HttpHeaders + PrimaryJson));
         Assert.False(IsUnfinished("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\n\r\n<html>"));
-        Assert.False(PatroniResponse.NeedsMoreData(Encoding.ASCII.GetBytes(HttpHeaders), isComplete: true));
+        Assert.False(PatroniResponse.NeedsMoreData(Encoding.ASCII.GetBytes(HttpHeaders), isEndOfStream: true));
     }
 
     private static HostInfo? Parse(string response) => PatroniResponse.Parse(Encoding.UTF8.GetBytes(response));
 
     private static bool IsUnfinished(string response) =>
-        PatroniResponse.NeedsMoreData(Encoding.UTF8.GetBytes(response), isComplete: false);
+        PatroniResponse.NeedsMoreData(Encoding.UTF8.GetBytes(response), isEndOfStream: false);
 }

@@ -5,7 +5,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Targets;
 
-/// <summary>What the primary's WAL samples show about a standby: the commits that it has, and its lag.</summary>
+/// <summary>A standby according to the primary's WAL samples: the commits that it has, and its lag.</summary>
 public sealed class WalSamplesTests
 {
     private const long Never = ReplayProgress.Never;

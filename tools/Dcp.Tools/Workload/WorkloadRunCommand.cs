@@ -69,16 +69,9 @@ internal static class WorkloadRunCommand
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(saveDirectory)),
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(output))
                 );
+                var samples = parsed.GetValue(sample);
                 return loadOptions.RunWithMetricsAsync(parsed, metrics =>
-                    RunAsync(
-                        options with
-                        {
-                            MetricsEndpoint = metrics,
-                        },
-                        parsed.GetValue(sample),
-                        runOutput,
-                        interruption
-                    )
+                    RunAsync(options with { MetricsEndpoint = metrics }, samples, runOutput, interruption)
                 );
             }
         );

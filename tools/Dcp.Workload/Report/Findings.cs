@@ -158,8 +158,8 @@ public static class Findings
         group.Baseline.Cycle is not null
         && other.Cycle is not null
         && group.Compare(other, run => RunMetrics.CyclesPerSecond(run)) is { } throughput
-        && group.Compare(other, RunGroup.CycleId, item => item.MeanMs) is { } mean
-        && group.Compare(other, RunGroup.CycleId, item => item.P99Ms) is { } tail
+        && group.Compare(other, RunGroup.WholeCycleName, item => item.MeanMs) is { } mean
+        && group.Compare(other, RunGroup.WholeCycleName, item => item.P99Ms) is { } tail
             ? (throughput, mean, tail)
             : null;
 

@@ -8,7 +8,7 @@ namespace Dcp.Workload.Report;
 /// </summary>
 public sealed class RunGroup
 {
-    public const string CycleId = "__cycle__";
+    public const string WholeCycleName = "__cycle__";
     public const string DirectTarget = "direct";
 
     /// <summary>Name of the runs through dcp in a demo's files.</summary>
@@ -67,7 +67,7 @@ public sealed class RunGroup
     internal RunGroup? FixedClientGroup =>
         _fixedClientGroup is { } fixedGroup
         && fixedGroup.Runs.Select(run => run.Connections).Distinct().Count() == 1
-        && GetWorkKey(fixedGroup) == GetWorkKey(this)
+        && GetArgumentsKey(fixedGroup) == GetArgumentsKey(this)
             ? fixedGroup
             : null;
 
@@ -80,7 +80,7 @@ public sealed class RunGroup
             .. from run in ConcurrentRuns.MergeAll([.. runs])
             group run by run.Workload into workload
             orderby workload.Min(run => run.StartTime)
-            from part in LinkCurves([.. SplitByKind([.. workload])])
+            from part in AttachFixedClientGroup([.. SplitByKind([.. workload])])
             select part,
         ];
 
@@ -96,7 +96,7 @@ public sealed class RunGroup
             Baseline.GetValues(selector),
             other.GetValues(selector),
             GetNoise(selector),
-            GetDoubt(other, CycleId)
+            GetDoubt(other, WholeCycleName)
         );
 
     public Change? Compare(TargetRuns other, string operation, Func<OperationResult, double> selector)
@@ -157,7 +157,7 @@ public sealed class RunGroup
     }
 
     /// <summary>An operation's display name.</summary>
-    public static string GetDisplayName(string operation) => operation == CycleId ? "cycle" : operation;
+    public static string GetDisplayName(string operation) => operation == WholeCycleName ? "cycle" : operation;
 
     public static string GetRunLabel(TargetRuns target, RunResult run) =>
         target.Rounds.Count == 1 ? target.Label : $"{target.Label}, round {target.Rounds.ToList().IndexOf(run) + 1}";
@@ -182,7 +182,7 @@ public sealed class RunGroup
     /// </summary>
     private static IReadOnlyList<string> IgnoredArguments { get; } = ["txn_pooling", "random_seed", "default_seed"];
 
-    private static RunGroup[] LinkCurves(RunGroup[] parts)
+    private static RunGroup[] AttachFixedClientGroup(RunGroup[] parts)
     {
         var fixedGroup = parts.FirstOrDefault(part => part.Kind == RunKind.Work);
         foreach (var curve in parts.Where(part => part.Kind == RunKind.Clients))
@@ -190,9 +190,9 @@ public sealed class RunGroup
         return parts;
     }
 
-    private static string GetWorkKey(RunGroup group) => GetWorkKey(group.Baseline.Rounds[0]);
+    private static string GetArgumentsKey(RunGroup group) => GetArgumentsKey(group.Baseline.Rounds[0]);
 
-    private static string GetWorkKey(RunResult run) =>
+    private static string GetArgumentsKey(RunResult run) =>
         string.Join(' ', run.Arguments.Where(pair => !IgnoredArguments.Contains(pair.Key)).Select(pair => $"{pair}"));
 
     private static IEnumerable<RunGroup> SplitByKind(RunResult[] workload) =>
@@ -201,8 +201,8 @@ public sealed class RunGroup
         let title = run.Title ?? ""
 
         // Different arguments produce separate curves and rate sections. In a comparison they only cause a warning.
-        let workKey = kind == RunKind.Work ? "" : GetWorkKey(run)
-        group run by (kind, title, workKey) into part
+        let argumentsKey = kind == RunKind.Work ? "" : GetArgumentsKey(run)
+        group run by (kind, title, argumentsKey) into part
         orderby part.Key.kind, part.Min(run => run.StartTime)
         select new RunGroup(part.First().Workload, part.Key.kind, part.Key.title, [.. part]);
 

@@ -12,7 +12,7 @@ public static class RunMetrics
     public static double Seconds(RunResult run) => (run.EndTime - run.StartTime).TotalSeconds;
 
     public static OperationResult? Cycle(RunResult run) =>
-        run.Operations.FirstOrDefault(operation => operation.Id == RunGroup.CycleId);
+        run.Operations.FirstOrDefault(operation => operation.Id == RunGroup.WholeCycleName);
 
     /// <summary>
     /// Cycles per second of elapsed time. If the last cycles took long to finish, the period after the planned end is
@@ -39,7 +39,7 @@ public static class RunMetrics
         // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.
         return run.Timeline.Count == 0
             ? count / duration
-            : run.Timeline.Where(point => point.Operation == RunGroup.CycleId && point.Second < (int)duration)
+            : run.Timeline.Where(point => point.Operation == RunGroup.WholeCycleName && point.Second < (int)duration)
                 .Sum(point => point.Count) / Math.Floor(duration);
     }
 
@@ -53,8 +53,8 @@ public static class RunMetrics
     /// <summary>Transactions per second of elapsed time, not counting the cycles that contain them.</summary>
     public static double OperationsPerSecond(RunResult run) =>
         Seconds(run) > 0
-            ? run.Operations.Where(operation => operation.Id != RunGroup.CycleId).Sum(operation => operation.Count)
-                / Seconds(run)
+            ? run.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName)
+                .Sum(operation => operation.Count) / Seconds(run)
             : 0;
 
     /// <summary>Highest sample of a metric; null when it was not sampled.</summary>

@@ -60,7 +60,7 @@ public sealed class TargetRuns
 
     public OperationResult Connect { get; }
 
-    public OperationResult? Cycle => Operations.FirstOrDefault(operation => operation.Id == RunGroup.CycleId);
+    public OperationResult? Cycle => Operations.FirstOrDefault(operation => operation.Id == RunGroup.WholeCycleName);
 
     /// <summary>Failures of the worst round; null if no round had any.</summary>
     public RunFailures? Failures => Rounds.Select(RunFailures.From).MaxBy(failures => failures?.ErrorRate ?? 0);

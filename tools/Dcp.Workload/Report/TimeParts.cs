@@ -32,7 +32,7 @@ internal sealed record TimeParts(
             return null;
         double cycleCount = cycle.Count;
         var operationsMs =
-            run.Operations.Where(operation => operation.Id != RunGroup.CycleId)
+            run.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName)
                 .Sum(operation => operation.Count * operation.MeanMs) / cycleCount;
 
         // The pooler and the database also count the cycles that began during the warm-up.

@@ -21,8 +21,8 @@ internal static class HistogramCodec
     private const int MaxPayloadSize = 1 << 20;
 
     // With three digits, a bucket has 2048 sub-buckets. All buckets except the first use only the upper half.
-    private const int HalfMagnitude = 10;
-    private const int HalfCount = 1 << HalfMagnitude;
+    private const int HalfCountLog2 = 10;
+    private const int HalfCount = 1 << HalfCountLog2;
     private const long SubBucketMask = (2 * HalfCount) - 1;
 
     public static byte[] Encode(HistogramBase histogram)
@@ -127,16 +127,16 @@ internal static class HistogramCodec
 
     private static int IndexOf(long value)
     {
-        var bucket = 63 - HalfMagnitude - BitOperations.LeadingZeroCount((ulong)(value | SubBucketMask));
-        return ((bucket + 1) << HalfMagnitude) + (int)(value >> bucket) - HalfCount;
+        var bucket = 63 - HalfCountLog2 - BitOperations.LeadingZeroCount((ulong)(value | SubBucketMask));
+        return ((bucket + 1) << HalfCountLog2) + (int)(value >> bucket) - HalfCount;
     }
 
     private static long ValueAt(int index)
     {
-        var bucket = (index >> HalfMagnitude) - 1;
+        var bucket = (index >> HalfCountLog2) - 1;
         long subBucket = (index & (HalfCount - 1)) + HalfCount;
         return bucket < 0 ? subBucket - HalfCount
-            : bucket < 63 - HalfMagnitude - 1 ? subBucket << bucket
+            : bucket < 63 - HalfCountLog2 - 1 ? subBucket << bucket
             : long.MaxValue;
     }
 

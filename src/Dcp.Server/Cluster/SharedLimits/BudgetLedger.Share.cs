@@ -6,7 +6,7 @@ namespace Dcp.Server.Cluster.SharedLimits;
 internal sealed partial class BudgetLedger
 {
     /// <summary>
-    /// Whether the members may distribute free connections. That takes a majority of all nodes, or exactly half if the
+    /// True if the members may distribute free connections. That takes a majority of all nodes, or exactly half if the
     /// other half is known to be off.
     /// </summary>
     internal bool CanDistribute =>

@@ -47,12 +47,9 @@ internal static class HaproxyServers
             output.Append("default_server = ").Append(words).Append('\n');
         foreach (var line in backend.Lines.Where(line => line.Keyword is "server" or "server-template"))
         {
-            var addressIndex = 2;
+            var addressIndex = line.Keyword == "server-template" ? 3 : 2;
             if (line.Keyword == "server-template")
-            {
-                addressIndex = 3;
                 notes.ReportUnneeded(line.Number, $"{line[2]} of server-template", "each resolved address is a server");
-            }
 
             HaproxyServerOptions serverOptions = new()
             {

@@ -55,7 +55,7 @@ public sealed record DatabaseConfig
     public int AutoPoolCores { get; init; }
 
     /// <summary>
-    /// Whether to cancel the statement of a client that disconnects. If null, it is canceled only if other clients wait
+    /// True to cancel the statement of a client that disconnects. If null, it is canceled only if other clients wait
     /// and it commits nothing.
     /// </summary>
     public bool? CancelsAbandoned { get; init; }
@@ -123,7 +123,7 @@ public sealed record DatabaseConfig
     /// <summary>The locality of dcp, so that nearer hosts are preferred; null if all are equal.</summary>
     public Locality? Locality { get; init; }
 
-    /// <summary>Whether to discover further hosts from CockroachDB's list of nodes.</summary>
+    /// <summary>True to discover further hosts from CockroachDB's list of nodes.</summary>
     public bool DiscoversNodes { get; init; }
 
     /// <summary>Time between two queries for the cluster's list.</summary>

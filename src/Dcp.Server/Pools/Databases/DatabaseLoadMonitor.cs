@@ -17,7 +17,7 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long after the last use the hosts are still polled. A serverless host can sleep afterwards.
+    /// The time after the last use during which the hosts are still polled. A serverless host can sleep afterwards.
     /// </summary>
     private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(10);
 

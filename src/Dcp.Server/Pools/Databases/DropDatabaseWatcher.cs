@@ -15,7 +15,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     /// <summary>Well below PostgreSQL's five seconds.</summary>
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long after its last use a host is still polled.</summary>
+    /// <summary>The time after its last use during which a host is still polled.</summary>
     private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(1);

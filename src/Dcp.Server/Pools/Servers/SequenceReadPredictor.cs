@@ -18,7 +18,7 @@ internal sealed class SequenceReadPredictor
     private const int MaxWrites = 1000;
 
     /// <summary>
-    /// How long a server is held after a write: without and with an earlier sequence read after that write.
+    /// The time for which a server is held after a write: without and with an earlier sequence read after that write.
     /// </summary>
     internal static readonly TimeSpan TrialHoldTime = TimeSpan.FromMilliseconds(250),
         MaxHoldTime = TimeSpan.FromSeconds(1);

@@ -21,7 +21,8 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     private static readonly TimeSpan s_peerRetention = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// How long readiness waits to be listed in DNS. Some platforms list only ready pods, so the wait must end.
+    /// The time for which readiness waits to be listed in DNS. Some platforms list only ready pods, so the wait must
+    /// end.
     /// </summary>
     private static readonly TimeSpan s_maxUnlistedTime = TimeSpan.FromSeconds(30);
 

@@ -51,7 +51,7 @@ internal static class SessionStateCapture
     /// </summary>
     internal static void SendProbeBeforeSync(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
     {
-        const SqlTraits mayChangeAtCommit = SqlTraits.CodeWrites | SqlTraits.CodeSetsLocally;
+        const SqlTraits mayChangeAtCommit = SqlTraits.CalledCodeWrites | SqlTraits.CalledCodeSetsLocal;
         if (
             (analysis.Traits & (SqlTraits.Query | mayChangeAtCommit)) != SqlTraits.Query
             || (analysis.IndirectEffects & ~StateEffects.ChangesScope) != StateEffects.Settings

@@ -374,7 +374,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private void TrackLocks(in SqlAnalysis analysis)
     {
         // With several texts in one batch, any of them may be the one that waits.
-        _requestsAdvisoryLock = analysis.HasAny(SqlTraits.WaitsForLock) || WaitsForLock;
+        _requestsAdvisoryLock = analysis.HasAny(SqlTraits.WaitsForAdvisoryLock) || WaitsForLock;
         if (_usesAdvisoryLocks || (!_requestsAdvisoryLock && (analysis.AllEffects & StateEffects.AdvisoryLocks) == 0))
             return;
 

@@ -99,7 +99,7 @@ internal struct NameReader
 
     private static void RecordWrite(ref SqlAnalyzer analyzer) =>
         analyzer.Traits |=
-            SqlTraits.RequiresPrimary | SqlTraits.UsesSequence | (analyzer.Depth > 0 ? SqlTraits.CodeWrites : 0);
+            SqlTraits.RequiresPrimary | SqlTraits.UsesSequence | (analyzer.Depth > 0 ? SqlTraits.CalledCodeWrites : 0);
 
     private void VisitNonName(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
     {

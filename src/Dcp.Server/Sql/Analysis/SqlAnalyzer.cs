@@ -257,7 +257,7 @@ internal struct SqlAnalyzer
             AddEffects(StateEffects.ChangesScope, null);
 
         if (!IsTopLevel && step.IsLocal.GetBoolean(default) != false)
-            Traits |= SqlTraits.CodeSetsLocally;
+            Traits |= SqlTraits.CalledCodeSetsLocal;
 
         // The seed outlasts the transaction, even with LOCAL.
         var isSeed = name is not null && SettingNames.AreEqual(name, "seed");

@@ -144,10 +144,10 @@ internal sealed partial class BuiltIns
         Dictionary<ulong, NameEffect> all = [];
         Add(
             "pg_advisory_lock",
-            new(StateEffects.AdvisoryLocks, AdvisoryTraits | SqlTraits.WaitsForLock, "takes an advisory lock")
+            new(StateEffects.AdvisoryLocks, AdvisoryTraits | SqlTraits.WaitsForAdvisoryLock, "takes an advisory lock")
         );
         Add("pg_try_advisory_lock", new(StateEffects.AdvisoryLocks, AdvisoryTraits, "takes an advisory lock"));
-        Add("pg_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits | SqlTraits.WaitsForLock));
+        Add("pg_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits | SqlTraits.WaitsForAdvisoryLock));
         Add("pg_try_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits));
         Add("pg_advisory_unlock pg_advisory_unlock_all", new(StateEffects.ReleasesState, AdvisoryTraits));
         Add("nextval setval", new(StateEffects.None, VolatileTraits));

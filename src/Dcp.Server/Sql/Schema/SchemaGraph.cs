@@ -208,7 +208,9 @@ internal sealed class SchemaGraph
         // would be searched for it.
         if (NameKey.GetUse(key) != NameUse.Call && (NameKey.GetUse(key) != NameUse.Read || !_routesReads))
             traits &=
-                NameKey.GetUse(key) == NameUse.Read ? SqlTraits.CodeWrites | SqlTraits.CodeSetsLocally : SqlTraits.None;
+                NameKey.GetUse(key) == NameUse.Read
+                    ? SqlTraits.CalledCodeWrites | SqlTraits.CalledCodeSetsLocal
+                    : SqlTraits.None;
 
         if (_harmlessFunctions.Contains(key))
             effects &= StateEffects.ChangesScope;

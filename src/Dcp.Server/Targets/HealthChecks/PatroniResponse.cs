@@ -11,10 +11,10 @@ internal static class PatroniResponse
     /// <summary>Longest response, in bytes, with headers. A usual one has 600, and 150 more for each standby.</summary>
     private const int MaxLength = 32 * 1024;
 
-    /// <summary>Whether to wait for more of the response, because the host's information may still arrive.</summary>
-    internal static bool NeedsMoreData(ReadOnlySpan<byte> response, bool isComplete)
+    /// <summary>True to wait for more of the response, because the host's information may still arrive.</summary>
+    internal static bool NeedsMoreData(ReadOnlySpan<byte> response, bool isEndOfStream)
     {
-        if (isComplete || response.Length > MaxLength)
+        if (isEndOfStream || response.Length > MaxLength)
             return false;
         var headerEnd = response.IndexOf("\r\n\r\n"u8);
         // Only Patroni's response is awaited to its end, because other servers may not close the connection after it.

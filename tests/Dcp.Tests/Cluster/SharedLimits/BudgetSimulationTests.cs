@@ -147,13 +147,11 @@ public sealed class BudgetSimulationTests
 
                     break;
                 case < 89:
-                    if (PickNode(_ => true) is { } ticking)
-                    {
-                        if (_random.Next(3) == 0)
-                            ticking.Demand = _random.Next(TotalBudget + 10);
-                        ticking.Tick();
-                    }
-
+                    if (PickNode(_ => true) is not { } ticking)
+                        break;
+                    if (_random.Next(3) == 0)
+                        ticking.Demand = _random.Next(TotalBudget + 10);
+                    ticking.Tick();
                     break;
                 case < 91:
                     // The worst moment for a partition: only the nodes on its own side receive a node's request, and

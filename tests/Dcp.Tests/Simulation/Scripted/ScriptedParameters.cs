@@ -90,10 +90,10 @@ internal sealed class ScriptedParameters
     /// <summary>The session is one of CockroachDB.</summary>
     internal bool IsCockroach => _defaults.ContainsKey("crdb_version");
 
-    /// <summary>Whether the session has created a temporary table, which lasts until the session ends.</summary>
+    /// <summary>True if the session has created a temporary table, which lasts until the session ends.</summary>
     internal bool HasTemporaryTables { get; private set; }
 
-    /// <summary>Whether the current transaction uses follower reads, and so cannot become read-write.</summary>
+    /// <summary>True if the current transaction uses follower reads, and so cannot become read-write.</summary>
     internal bool UsesFollowerReads { get; private set; }
 
     internal static bool IsReported(string name) => s_reportedNames.Contains(name, StringComparer.OrdinalIgnoreCase);

@@ -25,7 +25,7 @@ internal static class ChartBuilder
         List<Chart> charts =
         [
             CreateThroughputChart(group),
-            CreateLatencyChart(group, RunGroup.CycleId, "Cycle latency"),
+            CreateLatencyChart(group, RunGroup.WholeCycleName, "Cycle latency"),
         ];
         if (FindBusiestOperation(group) is { } operation)
             charts.Add(CreateLatencyChart(group, operation, $"Latency of {operation}"));
@@ -71,7 +71,7 @@ internal static class ChartBuilder
         [
             .. from operation in @group.Baseline.Operations
             where operation.Count > 0 && operation.MaxMs > 0
-            orderby operation.Id == RunGroup.CycleId ? 0 : 1
+            orderby operation.Id == RunGroup.WholeCycleName ? 0 : 1
             let series = @group.Targets.Select(target => Line(target, operation.Id)).OfType<Series>().ToArray()
             select new Panel(
                 RunGroup.GetDisplayName(operation.Id),
@@ -230,7 +230,7 @@ internal static class ChartBuilder
         static Panel CreatePanel(TargetRuns target)
         {
             var counts = target
-                .MedianRun.Timeline.Where(point => point.Operation == RunGroup.CycleId)
+                .MedianRun.Timeline.Where(point => point.Operation == RunGroup.WholeCycleName)
                 .ToDictionary(point => point.Second, point => point.Count);
             if (counts.Count == 0)
                 return PanelBuilder.Create(target, []);
@@ -249,7 +249,7 @@ internal static class ChartBuilder
 
     private static Chart CreateLatencyChart(RunGroup group, string operation, string title)
     {
-        var id = operation == RunGroup.CycleId ? "cycle" : "operation";
+        var id = operation == RunGroup.WholeCycleName ? "cycle" : "operation";
         return new Chart(
             $"latency-{id}",
             title,
@@ -288,7 +288,7 @@ internal static class ChartBuilder
     /// <summary>The operation on which the clients spent most time.</summary>
     private static string? FindBusiestOperation(RunGroup group) =>
         group
-            .Baseline.Operations.Where(operation => operation.Id != RunGroup.CycleId && operation.Count > 0)
+            .Baseline.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName && operation.Count > 0)
             .MaxBy(operation => operation.Count * operation.MeanMs)
             ?.Id;
 }

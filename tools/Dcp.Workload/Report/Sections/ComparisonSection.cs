@@ -44,7 +44,7 @@ internal static class ComparisonSection
     {
         IEnumerable<string> operations = group
             .Baseline.Operations.Select(item => item.Id)
-            .OrderBy(item => item == RunGroup.CycleId ? 0 : 1);
+            .OrderBy(item => item == RunGroup.WholeCycleName ? 0 : 1);
         return $"""
             <div class="wide"><table class="comparison">
             <caption>{title}</caption>

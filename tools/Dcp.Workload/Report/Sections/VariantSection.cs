@@ -36,7 +36,7 @@ internal static class VariantSection
             if (first.FindTarget(target)?.Cycle is { } before && other.FindTarget(target)?.Cycle is { } after)
                 yield return $"{Numbers.Capitalize(target)}: a cycle took {Numbers.Latency(after.MeanMs)} "
                     + $"on average with {other.Name} instead of "
-                    + $"{Numbers.Latency(before.MeanMs)} with {first.Name} ({DescribeChange(comparison, other, target, RunGroup.CycleId).Text}).";
+                    + $"{Numbers.Latency(before.MeanMs)} with {first.Name} ({DescribeChange(comparison, other, target, RunGroup.WholeCycleName).Text}).";
         }
     }
 
@@ -50,7 +50,7 @@ internal static class VariantSection
                 .Variants.Skip(1)
                 .Select(variant => (Html)$"<th>{variant.Name}</th><th>Difference</th>")}</tr></thead>
             <tbody>{first
-                .Operations.OrderBy(item => item.Id == RunGroup.CycleId ? 0 : 1)
+                .Operations.OrderBy(item => item.Id == RunGroup.WholeCycleName ? 0 : 1)
                 .Select(item => RenderRow(comparison, target, item.Id))}</tbody>
             </table></div>
             """;

@@ -138,7 +138,7 @@ internal static class ComparisonSummarizer
 
         MetricSummary? Measure(
             Func<RunResult, double?> selector,
-            string operation = RunGroup.CycleId,
+            string operation = RunGroup.WholeCycleName,
             bool isMoreBetter = false
         )
         {

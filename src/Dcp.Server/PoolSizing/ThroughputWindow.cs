@@ -4,7 +4,7 @@ namespace Dcp.Server.PoolSizing;
 /// Collects samples at one size, until they are enough for a comparison. The first ones after a change of size are
 /// ignored, because servers are still being opened, or are in use by earlier transactions.
 /// </summary>
-internal sealed class SizeWindow
+internal sealed class ThroughputWindow
 {
     /// <summary>
     /// The number of transactions that completes a window. The throughput is then known within a few percent.
@@ -12,13 +12,13 @@ internal sealed class SizeWindow
     private const long RequiredTransactions = 400;
 
     /// <summary>The fraction of a window that suffices to detect a throughput difference of a third.</summary>
-    internal const double RoughScale = 0.25;
+    internal const double ShortWindowFraction = 0.25;
 
     /// <summary>The number of transactions after which a clear difference is visible.</summary>
     private const long MinEarlyTransactions = 25;
 
     private const double MinSeconds = 1;
-    private const double MinRoughSeconds = 0.6;
+    private const double MinShortWindowSeconds = 0.6;
     private const double MaxSeconds = 20;
     private const double MaxSettlingSeconds = 5;
 
@@ -41,12 +41,12 @@ internal sealed class SizeWindow
     internal bool IsComplete =>
         _seconds >= MaxSeconds * Math.Min(_scale, 1)
         || (
-            _seconds >= (_scale < 1 ? MinRoughSeconds : MinSeconds * _scale)
+            _seconds >= (_scale < 1 ? MinShortWindowSeconds : MinSeconds * _scale)
             && _transactions >= RequiredTransactions * _scale
         );
 
     /// <summary>The window is not complete, but a clear difference is already visible.</summary>
-    internal bool CanDecideEarly => _seconds >= MinRoughSeconds && _transactions >= MinEarlyTransactions;
+    internal bool CanDecideEarly => _seconds >= MinShortWindowSeconds && _transactions >= MinEarlyTransactions;
 
     /// <summary>
     /// Begins a new window. After a size change, samples are ignored for about two mean transaction times.

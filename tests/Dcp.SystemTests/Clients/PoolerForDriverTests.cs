@@ -6,13 +6,13 @@ namespace Dcp.SystemTests.Clients;
 /// dcp in transaction mode for tests with drivers: two shared servers, no TLS, passwords by SCRAM, and another client
 /// that keeps one server busy from time to time, so that the driver's server changes.
 /// </summary>
-internal sealed class DriverPooler : IAsyncDisposable
+internal sealed class PoolerForDriverTests : IAsyncDisposable
 {
     private readonly PoolerProcess _pooler;
     private readonly CancellationTokenSource _stop = new();
     private Task _backgroundClient = Task.CompletedTask;
 
-    private DriverPooler(PoolerProcess pooler, string database)
+    private PoolerForDriverTests(PoolerProcess pooler, string database)
     {
         _pooler = pooler;
         Database = database;
@@ -27,7 +27,7 @@ internal sealed class DriverPooler : IAsyncDisposable
     internal string Uri =>
         $"postgresql://{Users.Scram}:{System.Uri.EscapeDataString(Users.Password)}@127.0.0.1:{Port}/{Database}";
 
-    internal static async Task<DriverPooler> StartAsync(
+    internal static async Task<PoolerForDriverTests> StartAsync(
         PostgresFixture postgres,
         params (string Name, object Value)[] settings
     )
@@ -37,7 +37,7 @@ internal sealed class DriverPooler : IAsyncDisposable
             postgres.Server,
             [("default_pool_size", 2), ("auth_type", "scram-sha-256"), ("ignore_startup_parameters", ""), .. settings]
         );
-        DriverPooler driverPooler = new(await DcpProcess.StartAsync(config), database);
+        PoolerForDriverTests driverPooler = new(await DcpProcess.StartAsync(config), database);
         driverPooler._backgroundClient = driverPooler.RunBackgroundClientAsync();
         return driverPooler;
     }

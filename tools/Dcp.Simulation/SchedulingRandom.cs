@@ -4,7 +4,7 @@ namespace Dcp.Simulation;
 /// Makes a run's choices: randomly with a seed, otherwise always the first option. Not thread-safe. It keeps a running
 /// hash of the events, so that two runs can be compared.
 /// </summary>
-internal sealed class MemoryChoices(int? seed, int? splitSeed = null)
+internal sealed class SchedulingRandom(int? seed, int? splitSeed = null)
 {
     private readonly Random? _random = seed is { } value ? new Random(value) : null;
     private readonly Random? _splits = splitSeed is { } value ? new Random(value) : null;
