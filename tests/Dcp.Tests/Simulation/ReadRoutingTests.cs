@@ -510,7 +510,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    [WholeRequests("a request that arrives message by message is planned from its first one")]
+    [WholeRequests("Only a request that has arrived whole goes to a standby.")]
     public async Task A_lock_in_a_batch_that_begins_with_Describe_moves_its_transaction_to_the_primary()
     {
         await using var world = Start("declared", out var standby);
@@ -520,6 +520,7 @@ public sealed class ReadRoutingTests
             FrontendMessages.WriteParse(output, "lock"u8, "echo pg_advisory_xact_lock(1)\0\0\0"u8);
             FrontendMessages.WriteSync(output);
         });
+        world.Run();
         Assert.Null(client.ReadResponse().Error);
         Assert.Null(client.Execute("begin read only").Error);
         client.Send(output =>
@@ -529,6 +530,7 @@ public sealed class ReadRoutingTests
             FrontendMessages.WriteExecute(output, ""u8);
             FrontendMessages.WriteSync(output);
         });
+        world.Run();
         Assert.Null(client.ReadResponse().Error);
         Assert.Equal((1, 0), CountExecuted(world, standby, "echo"));
         client.Execute("rollback");

@@ -16,7 +16,7 @@ internal sealed class RetriesShow()
         "retries:q = statement retries after SQLSTATE 40001",
         "recovered:q = statements that succeeded on retry",
         "exhausted:q = 40001 errors still returned to the client",
-        "reruns:q = requests retried on another connection because they never started",
+        "reruns:q = requests retried on another connection after theirs was lost",
         "retry_transactions:i = configured value",
         "transaction_reruns:q = retries of whole transactions",
         "transactions_recovered:q = transactions committed on retry",

@@ -132,7 +132,7 @@ internal static class PoolMetrics
             "dcp.pool.reruns",
             "{request}",
             Counter,
-            "Requests retried on another connection because they never started (retry_drained).",
+            "Requests retried on another connection after theirs was lost.",
             p => p.Sum.RequestRetries
         ),
         new("dcp.pool.state.questions", "{question}", Counter, "Session state queries sent by dcp.", p =>
