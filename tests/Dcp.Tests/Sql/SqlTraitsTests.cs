@@ -41,7 +41,7 @@ public sealed class SqlTraitsTests
     [InlineData("select nextval('s'), setval('t', 1)", "Ordinary, Dml, Query, RequiresPrimary, UsesSequence")]
     [InlineData(
         "select pg_advisory_xact_lock(1)",
-        "Ordinary, Dml, Query, RequiresPrimary, UsesAdvisoryLock, WaitsForLock"
+        "Ordinary, Dml, Query, RequiresPrimary, UsesAdvisoryLock, WaitsForAdvisoryLock"
     )]
     [InlineData("select pg_advisory_unlock(1)", "Ordinary, Dml, Query, RequiresPrimary, UsesAdvisoryLock")]
     [InlineData("call p()", "CallsRoutine")]
