@@ -1,5 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Dcp.Server.Admin;
+using Dcp.Server.Web.Exporters;
 using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Web;
@@ -65,6 +68,8 @@ public sealed partial class GrafanaTests
             "kind",
             "address",
             "frontend",
+            "file",
+            "vip",
         ];
         Assert.True(known.IsSupersetOf(used), string.Join(' ', used));
     }
@@ -104,6 +109,7 @@ public sealed partial class GrafanaTests
         for (var i = 0; i < 5; i++)
             web.Harness.Transport.Advance(TimeSpan.FromSeconds(1));
         var (_, body, _) = await web.GetAsync("/metrics");
+        body += GetClusterAndCertificateSamples();
         Dictionary<string, HashSet<string>> exported = [];
         foreach (var line in body.Split('\n').Where(line => line.Length > 0 && line[0] != '#'))
         {
@@ -117,6 +123,21 @@ public sealed partial class GrafanaTests
         }
 
         return exported;
+    }
+
+    /// <summary>The in-memory pooler has neither a cluster nor a certificate, so it exports none of these.</summary>
+    private static string GetClusterAndCertificateSamples()
+    {
+        ClusterHealth health = new(
+            new Dictionary<string, int> { ["quorum"] = 0 },
+            new Dictionary<string, string?> { ["10.0.0.100"] = "a" }
+        );
+        MetricFamily[] families =
+        [
+            .. ClusterMetrics.Collect(hasQuorum: true, health),
+            CertificateMetrics.Collect([("server.crt", DateTimeOffset.UnixEpoch)]),
+        ];
+        return Encoding.UTF8.GetString(PrometheusExposition.Write(families, isOpenMetrics: false));
     }
 
     private static JsonDocument ReadDashboard() =>

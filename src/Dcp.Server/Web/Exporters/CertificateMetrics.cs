@@ -1,11 +1,9 @@
-using Dcp.Server.Admin;
-
 namespace Dcp.Server.Web.Exporters;
 
 /// <summary>The metrics of the certificates that dcp has loaded.</summary>
 internal static class CertificateMetrics
 {
-    internal static MetricFamily Collect(IPoolerControl control)
+    internal static MetricFamily Collect(IEnumerable<(string File, DateTimeOffset NotAfter)> certificates)
     {
         MetricFamily expiry = new(
             "dcp.certificate.expiry.timestamp",
@@ -13,7 +11,7 @@ internal static class CertificateMetrics
             MetricType.Gauge,
             "Unix time at which a loaded certificate or its chain expires."
         );
-        foreach (var (file, notAfter) in control.LoadedFiles.Certificates)
+        foreach (var (file, notAfter) in certificates)
             expiry.Add(notAfter.ToUnixTimeSeconds(), ("file", file));
         return expiry;
     }

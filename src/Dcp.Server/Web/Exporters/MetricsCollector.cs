@@ -13,7 +13,10 @@ internal static class MetricsCollector
             .. PoolMetrics.Collect(control, clock),
             .. TargetMetrics.Collect(control, clock),
             .. HostMetrics.Collect(control.Host.Registry.HostLimits),
-            .. ClusterMetrics.Collect(control),
-            CertificateMetrics.Collect(control),
+            .. ClusterMetrics.Collect(
+                control.Cluster is { } cluster ? cluster.HasQuorum == true : null,
+                control.ClusterManager?.ReadHealth()
+            ),
+            CertificateMetrics.Collect(control.LoadedFiles.Certificates),
         ];
 }
