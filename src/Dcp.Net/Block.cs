@@ -34,7 +34,7 @@ internal sealed unsafe class Block
 
     internal int FreeLength => _memory.Length - End;
 
-    internal ReadOnlySpan<byte> WrittenSpan => _memory.AsSpan(Start, End - Start);
+    internal ReadOnlySpan<byte> WrittenSpan => new(Address + Start, Length);
 
     internal ReadOnlyMemory<byte> WrittenMemory => _memory.AsMemory(Start, End - Start);
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
@@ -6,6 +7,7 @@ namespace Dcp.Server.Pools;
 /// <param name="Reason">The reason in words, for readers of tests.</param>
 /// <param name="Server">The server that the decision is about.</param>
 /// <param name="Client">The client that the decision is for; null if there is none.</param>
+[method: MethodImpl(MethodImplOptions.AggressiveInlining)]
 internal readonly record struct PoolDecision(
     PoolAction Action,
     string Reason,

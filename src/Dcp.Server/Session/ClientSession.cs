@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Notifications;
@@ -286,7 +287,10 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     }
 
     /// <summary>The session was stopped, or the client has disconnected. Sets the reason.</summary>
-    internal bool TryFinish()
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal bool TryFinish() => (_stopRequest is not null || !Connection.IsAlive) && TrySetCloseReason();
+
+    private bool TrySetCloseReason()
     {
         if (_stopRequest is { } stop)
         {
@@ -296,7 +300,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
             return true;
         }
 
-        if (Connection.IsAlive || (Connection.InputEnded && !Connection.Input.IsEmpty && State == ClientState.Login))
+        if (Connection.InputEnded && !Connection.Input.IsEmpty && State == ClientState.Login)
             return false;
         CloseReason ??= Connection.InputEnded ? CloseReason.ClientEof : CloseReason.ClientLost;
         return true;

@@ -173,6 +173,7 @@ internal sealed class Lease(ClientSession session)
     internal void SchedulePrependedSync() => PrependedSync = _prependedSync ??= new PrependedSync(session);
 
     /// <summary>Records that the new server is from the pool, and not from another process.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void OnRented()
     {
         var server = Server!;
@@ -315,6 +316,7 @@ internal sealed class Lease(ClientSession session)
     }
 
     /// <summary>Records a request to a server that had no pending replies.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void OnQueryStarted()
     {
         _serverUse = ServerUse.Used;

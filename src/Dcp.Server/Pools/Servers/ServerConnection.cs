@@ -1,5 +1,6 @@
 using System.Net;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.PreparedStatements;
@@ -157,6 +158,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     /// <summary>Drops notifications that arrived between two clients and are for neither.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void DropNotifications()
     {
         if (Channels.IsEmpty || Connection is not { Input.IsEmpty: false })

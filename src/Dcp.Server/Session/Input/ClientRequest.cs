@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -129,6 +130,7 @@ internal sealed class ClientRequest(ClientSession session)
     }
 
     /// <summary>Parses the input, unless the last result is still valid.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Refresh()
     {
         var input = session.ToServer.IsBetweenMessages ? session.Connection.Input : default;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Wire;
 
@@ -10,6 +11,7 @@ internal static class QueueTimeouts
         "Increase the pool size, or give the clients that use the lock their own entry in [databases].";
 
     /// <summary>Starts timing the wait.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static void Begin(ClientSession session)
     {
         session.BeginActivity(Activity.Queue);

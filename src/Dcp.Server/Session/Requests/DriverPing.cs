@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
@@ -21,18 +22,16 @@ internal static class DriverPing
     private static readonly TimeSpan s_maxSilence = TimeSpan.FromSeconds(1);
 
     /// <summary>The client's whole input is a statement of nothing but comments and semicolons.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool IsPending(ClientSession session) =>
         session.PeekRequest() is var request
         && !request.Analysis.HasAny(SqlTraits.Dml)
         && request is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength }
         && IsEmptyStatement(GetSql(request));
 
-    /// <summary>Withdraws a client from the queue and answers its ping. False if it has to keep waiting.</summary>
+    /// <summary>Answers a pending ping and withdraws its client from the queue. False if it has to wait.</summary>
     internal static bool TryRespond(ClientSession session)
     {
-        if (!IsPending(session))
-            return false;
-
         var pool = session.ServerPool;
         if (
             session.Mode == PoolMode.Session

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -24,6 +25,7 @@ internal static class FastPath
         | StateEffects.ChangesScope;
 
     /// <summary>This path can send a request that needs no feature.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool CanSend(ClientSession session, ServerConnection server, ClientRequest request)
     {
         if (

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -19,6 +20,7 @@ internal static class SessionSync
     /// Client and server already have the same state. Equal sets are replaced by one object, which makes the next
     /// comparison fast.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool TryShareState(ClientSession session, ServerConnection server)
     {
         if (
