@@ -21,7 +21,7 @@ internal sealed record BenchTarget(string Name, string Version, int Port, int? P
     public override string ToString() => Name;
 
     /// <summary>Includes children, because some poolers fork a process per client.</summary>
-    private static long ReadTreeTicks(int pid) =>
+    private static double ReadTreeTicks(int pid) =>
         (s_proc.CpuTicks(pid) is { } ticks ? ticks.Self + ticks.ReapedChildren : 0)
         + s_proc.Children(pid).Sum(ReadTreeTicks);
 }

@@ -32,6 +32,25 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
+    public async Task Children_that_each_use_less_than_a_tick_are_counted()
+    {
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
+        _proc.WriteProcess(10, "postgres", 0, 0);
+        int[] children = [.. Enumerable.Range(100, 100)];
+        foreach (var child in children)
+            _proc.WriteProcess(child, "postgres", 0, 0);
+        _proc.WriteChildren(10, children);
+        var source = NewSource();
+        await Read(source);
+
+        _time.Advance(1);
+        foreach (var child in children)
+            _proc.Write($"{child}/schedstat", "7000000 0 1\n");
+
+        Assert.Equal(70, (await Read(source))["cpu"], 6);
+    }
+
+    [Fact]
     public async Task A_quick_reading_after_a_slow_one_does_not_overstate_CPU_use()
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 4);

@@ -14,16 +14,24 @@ internal sealed class ProcFiles(string root = "/proc")
     /// <summary>
     /// CPU time of a process and of its reaped children, in ticks; null when there is no such process.
     /// </summary>
-    public (long Self, long ReapedChildren)? CpuTicks(int pid)
+    /// <remarks>
+    /// <c>stat</c> rounds down to whole ticks, which hides most of the work of a thousand short-lived backends.
+    /// <c>schedstat</c> is exact, but covers only the main thread. Both are lower bounds, so the larger one counts.
+    /// </remarks>
+    public (double Self, long ReapedChildren)? CpuTicks(int pid)
     {
         if (ReadText($"{pid}/stat") is not { } text)
             return null;
 
         // The second field is the command name in parentheses, which can itself contain spaces and parentheses.
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return fields.Length < 15
-            ? null
-            : (ParseNumber(fields[11]) + ParseNumber(fields[12]), ParseNumber(fields[13]) + ParseNumber(fields[14]));
+        if (fields.Length < 15)
+            return null;
+        var mainThread = ReadSchedstat(pid) is [var nanoseconds, ..] ? nanoseconds * TicksPerSecond / 1e9 : 0;
+        return (
+            Math.Max(mainThread, ParseNumber(fields[11]) + ParseNumber(fields[12])),
+            ParseNumber(fields[13]) + ParseNumber(fields[14])
+        );
     }
 
     /// <summary>
@@ -111,11 +119,11 @@ internal sealed class ProcFiles(string root = "/proc")
     /// <summary>
     /// The main thread's run queue wait in nanoseconds, and its number of time slices; null if the process has exited.
     /// </summary>
-    public (long WaitNanoseconds, long TimeSlices)? RunQueue(int pid)
-    {
-        var fields = ReadText($"{pid}/schedstat")?.Split(' ', StringSplitOptions.TrimEntries) ?? [];
-        return fields.Length < 3 ? null : (ParseNumber(fields[1]), ParseNumber(fields[2]));
-    }
+    public (long WaitNanoseconds, long TimeSlices)? RunQueue(int pid) =>
+        ReadSchedstat(pid) is [_, var wait, var slices, ..] ? (wait, slices) : null;
+
+    private long[] ReadSchedstat(int pid) =>
+        ReadText($"{pid}/schedstat") is { Length: > 0 } text ? [.. text.TrimEnd().Split(' ').Select(ParseNumber)] : [];
 
     private static long ParseNumber(string text) => long.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
 
