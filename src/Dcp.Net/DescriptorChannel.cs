@@ -33,6 +33,13 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     /// </summary>
     public uint? PeerUserId => SocketAddresses.GetPeerCredentials(_descriptor)?.UserId;
 
+    /// <summary>
+    /// Makes a call fail with <see cref="SocketError.TimedOut"/> if the other process neither sends nor reads for this
+    /// long. Zero removes the limit.
+    /// </summary>
+    public void SetTimeouts(TimeSpan receive, TimeSpan send) =>
+        SocketDescriptor.SetTimeouts(_descriptor, receive, send);
+
     /// <summary>Sends all bytes. The descriptors go with the first of them, and stay open here.</summary>
     /// <exception cref="SocketException">The other process has ended, or the system refuses.</exception>
     public void Send(ReadOnlySpan<byte> bytes, ReadOnlySpan<int> descriptors)
@@ -84,7 +91,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
 
                 var errno = Marshal.GetLastPInvokeError();
                 if (errno != Errno.Interrupted)
-                    throw new SocketException((int)Errno.ToSocketError(errno));
+                    throw ToException(errno);
             }
         }
     }
@@ -111,6 +118,11 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
         if (_descriptor >= 0)
             _ = Libc.Close(Release());
     }
+
+    private static SocketException ToException(int errno) =>
+        errno == Errno.Again
+            ? new((int)SocketError.TimedOut, "the other process does not respond")
+            : new((int)Errno.ToSocketError(errno));
 
     private static int MakeBlocking(int descriptor)
     {
@@ -160,7 +172,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
             if (errno == Errno.Interrupted)
                 continue;
             if (errno != TooManyReferences || retries >= MaxRetries)
-                throw new SocketException((int)Errno.ToSocketError(errno));
+                throw ToException(errno);
             spinWait.SpinOnce();
         }
     }

@@ -8,6 +8,8 @@ internal static unsafe class SocketDescriptor
     private const int GetFlags = 3;
     private const int SetFlags = 4;
     private const int NonBlocking = 0x800;
+    private const int SoReceiveTimeout = 20;
+    private const int SoSendTimeout = 21;
     private const int SoDomain = 39;
     private const int DomainUnix = 1;
     private const int DomainIp6 = 10;
@@ -32,6 +34,17 @@ internal static unsafe class SocketDescriptor
     {
         Libc.LingerOption linger = new() { On = 1 };
         _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, Libc.SoLinger, &linger, (uint)sizeof(Libc.LingerOption));
+    }
+
+    /// <summary>Limits each blocking call on the socket. Zero removes the limit.</summary>
+    internal static void SetTimeouts(int descriptor, TimeSpan receive, TimeSpan send)
+    {
+        foreach (var (option, timeout) in new[] { (SoReceiveTimeout, receive), (SoSendTimeout, send) })
+        {
+            // struct timeval
+            var time = Math.DivRem((long)timeout.TotalMicroseconds, 1_000_000);
+            _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, option, &time, 2 * sizeof(long));
+        }
     }
 
     internal static TcpStatus? GetTcpStatus(int descriptor)

@@ -93,6 +93,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         _startAccepting = startAccepting;
         host.CancelInOldProcess = ForwardCancel;
         _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTlsBody : []);
+
+        // The old process may keep clients for days. If it freezes now, new clients must not wait for it.
+        _link.SetReceiveTimeout(TimeSpan.Zero);
+        var reactor = host.Reactors[0];
+        reactor.Post(() => reactor.Schedule(TransferLink.ResponseTimeout, StartAccepting));
         new Thread(AdoptAll) { Name = "dcp-arrival", IsBackground = true }.Start();
     }
 
@@ -180,11 +185,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         );
     }
 
-    private void StartAccepting()
-    {
-        _startAccepting?.Invoke();
-        _startAccepting = null;
-    }
+    private void StartAccepting() => Interlocked.Exchange(ref _startAccepting, null)?.Invoke();
 
     private Reactor NextReactor() => _host!.Reactors[_reactorRotation.Next(_host.Reactors.Count)];
 

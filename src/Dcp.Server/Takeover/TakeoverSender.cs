@@ -18,6 +18,9 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     /// <summary>The version of the descriptions of servers and clients. The new process cannot read others.</summary>
     internal const int Version = 3;
 
+    /// <summary>The time that the new process has to start, during which this one serves no web pages.</summary>
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_slowPollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_fastPollPeriod = TimeSpan.FromSeconds(2);
@@ -136,6 +139,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     {
         try
         {
+            _link.SetReceiveTimeout(s_startTimeout);
             OfferListeners(listeners, activatedSockets);
             while (_link.Receive() is { } message)
             {
@@ -193,6 +197,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private void Begin(bool supportsTls)
     {
         Log.Note("another process is taking over");
+        _link.SetReceiveTimeout(TimeSpan.Zero);
         _startedAt = _host.Reactors[0].Clock.GetTimestamp();
         new Thread(SendLoop) { Name = "dcp-departure-send", IsBackground = true }.Start();
         _host.Pools.CanTransferTls = supportsTls;

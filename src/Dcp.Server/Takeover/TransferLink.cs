@@ -11,6 +11,9 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
 {
+    /// <summary>A process that is silent for this long, in a step that needs no work, counts as frozen.</summary>
+    internal static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
+
     private const int HeaderSize = 5;
     private const int MaxMessageLength = 256 * 1024 * 1024;
 
@@ -73,6 +76,9 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
         _descriptors.RemoveAt(0);
         return descriptor;
     }
+
+    /// <summary>Limits the wait in <see cref="Receive"/>; zero removes the limit. Sending always has one.</summary>
+    internal void SetReceiveTimeout(TimeSpan timeout) => channel.SetTimeouts(timeout, send: ResponseTimeout);
 
     /// <summary>Wakes the receiver. Any thread.</summary>
     internal void Shutdown() => channel.Shutdown();

@@ -58,6 +58,7 @@ internal sealed class OldProcessConsole : IDisposable
             );
         }
 
+        channel.SetTimeouts(TransferLink.ResponseTimeout, TransferLink.ResponseTimeout);
         DescriptorStream stream = new(channel);
         SimpleQuerySettings login = new(
             endPoint,
@@ -70,6 +71,13 @@ internal sealed class OldProcessConsole : IDisposable
         {
             var client = await SimpleQueryClient.LogInAsync(stream, login, CancellationToken.None);
             return new OldProcessConsole(channel, stream, client);
+        }
+        catch (IOException exception) when (IsTimeout(exception))
+        {
+            throw new IOException(
+                $"cannot take over: the process listening on {path} did not respond within "
+                    + $"{TransferLink.ResponseTimeout.TotalSeconds} s; kill it, and start dcp without -R"
+            );
         }
         catch (Exception exception) when (exception is IOException or ServerErrorException)
         {
@@ -142,8 +150,11 @@ internal sealed class OldProcessConsole : IDisposable
         }
     }
 
-    /// <summary>Closes the connection while a command waits for its response. Any thread.</summary>
-    internal void Interrupt() => _channel.Shutdown();
+    /// <summary>Limits the wait for each response.</summary>
+    internal void SetTimeout(TimeSpan timeout) => _channel.SetTimeouts(timeout, TransferLink.ResponseTimeout);
+
+    internal static bool IsTimeout(IOException exception) =>
+        exception.GetBaseException() is SocketException { SocketErrorCode: SocketError.TimedOut };
 
     public void Dispose() => _client.Dispose();
 }

@@ -100,22 +100,13 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     private async Task SuspendAsync()
     {
         var timeout = _settings.SuspendTimeout > TimeSpan.Zero ? _settings.SuspendTimeout / 2 : TimeSpan.FromSeconds(5);
-        var isTimedOut = false;
-        using var watchdog = TimeProvider.System.CreateTimer(
-            _ =>
-            {
-                Volatile.Write(ref isTimedOut, true);
-                _console.Interrupt();
-            },
-            null,
-            timeout,
-            Timeout.InfiniteTimeSpan
-        );
+        _console.SetTimeout(timeout);
         try
         {
             await _console.RunAsync("SUSPEND");
+            _console.SetTimeout(TransferLink.ResponseTimeout);
         }
-        catch (IOException) when (Volatile.Read(ref isTimedOut))
+        catch (IOException exception) when (OldProcessConsole.IsTimeout(exception))
         {
             throw new IOException(
                 $"cannot take over: PgBouncer did not become idle within {timeout.TotalSeconds} s (half of "
