@@ -72,11 +72,11 @@ internal sealed class ConsoleContext(
     internal override async ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null)
     {
         var isCanceled = false;
-        session.CancelCallback = () =>
+        session.SetCancelCallback(() =>
         {
             isCanceled = true;
             session.Signal.Set();
-        };
+        });
         try
         {
             while (!isDone())
@@ -97,7 +97,7 @@ internal sealed class ConsoleContext(
         }
         finally
         {
-            session.CancelCallback = null;
+            session.SetCancelCallback(null);
         }
     }
 

@@ -54,7 +54,7 @@ internal sealed partial class ListenHub
         var token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
         var (oldReachedMarker, nextReachedMarker) = (false, false);
         List<byte[]> oldAfterMarker = [];
-        old.OnNotification = body =>
+        old.RouteNotifications(body =>
         {
             if (oldReachedMarker)
                 oldAfterMarker.Add(body.ToArray());
@@ -62,15 +62,15 @@ internal sealed partial class ListenHub
                 oldReachedMarker = true;
             else
                 OnNotification(body);
-        };
+        });
         List<byte[]> newAfterMarker = [];
-        next.OnNotification = body =>
+        next.RouteNotifications(body =>
         {
             if (nextReachedMarker)
                 newAfterMarker.Add(body.ToArray());
             else
                 nextReachedMarker = IsMarker(body, token);
-        };
+        });
         var marker = Quote.Identifier(MarkerChannel);
         var error = await ServerQuery.RunAsync(
             next,

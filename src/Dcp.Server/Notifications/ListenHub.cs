@@ -157,8 +157,8 @@ internal sealed partial class ListenHub
     /// <param name="sql">The first query for it.</param>
     private async Task<CloseReason?> ListenAsync(ServerConnection server, HashSet<string> activeChannels, string sql)
     {
-        server.OnNotification = OnNotification;
-        server.Owner = _signal;
+        server.RouteNotifications(OnNotification);
+        server.Connection!.Owner = _signal;
         while (true)
         {
             if (sql.Length > 0 && await ServerQuery.RunAsync(server, sql) is { } error)

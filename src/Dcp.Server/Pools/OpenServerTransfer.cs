@@ -29,7 +29,6 @@ internal static class OpenServerTransfer
     /// </summary>
     internal static void Adopt(this Pool pool, ServerConnection server)
     {
-        server.ReactorIndex = server.Reactor.Index;
         pool.WithLock(scheduler => scheduler.Adopt(server));
         pool.Constraints.ForceAcquire();
         pool.Set.Log.ServerConnected(server.LogName, server.LocalAddress);

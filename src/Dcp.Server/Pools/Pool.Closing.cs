@@ -45,15 +45,14 @@ internal sealed partial class Pool
     }
 
     /// <summary>Keeps a server that only a pause has marked, or returns the reason to close it. Any thread.</summary>
-    internal CloseReason? CancelPause(ServerConnection server) =>
-        WithLock(_ => server.CloseReason == CloseReason.Paused ? server.CloseReason = null : server.CloseReason);
+    internal CloseReason? CancelPause(ServerConnection server) => WithLock(_ => server.Unmark(CloseReason.Paused));
 
     /// <summary>Closes the shared LISTEN connections. Those still needed are replaced. Any thread.</summary>
     internal void CloseListeners(CloseReason reason)
     {
         foreach (ServerConnection server in WithLock(static scheduler => scheduler.ListeningServers.ToArray()))
         {
-            server.CloseReason ??= reason;
+            server.MarkForClose(reason);
             server.Reactor.Post(() => (server.Connection?.Owner as Signal)?.Set());
         }
     }

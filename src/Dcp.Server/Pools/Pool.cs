@@ -201,7 +201,7 @@ internal sealed partial class Pool
     {
         var reactor = server.Reactor;
         var now = reactor.Now;
-        server.Owner = null;
+        server.Connection!.Owner = null;
         PoolDecision decision;
         using (_gate.EnterScope())
             decision = _scheduler.Release(server, reactor.Index, now);
@@ -216,7 +216,7 @@ internal sealed partial class Pool
     /// </summary>
     internal void OnCancelCompleted(ServerConnection server)
     {
-        server.PendingCancelCount--;
+        server.EndCancel();
         if (server.PendingCancelCount == 0 && server.State == ServerState.BeingCanceled)
             Return(server);
     }

@@ -75,5 +75,5 @@ internal static class PoolReason
     internal const string LoginBackoff = "logins are under way, or failed lately";
     internal const string RateLimited = "server_connect_rate";
     internal const string SharedLimitReached = "a shared limit is reached";
-    internal const string NoWaiters = "nobody waits whom a server can be given";
+    internal const string NoWaiters = "no waiting client can get a server";
 }

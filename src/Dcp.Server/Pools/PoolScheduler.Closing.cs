@@ -67,7 +67,7 @@ internal sealed partial class PoolScheduler
         foreach (var server in Servers)
         {
             if (target is null || ReferenceEquals(server.TargetState, target))
-                server.MarkForClose(reason);
+                server.MarkForClose(reason, replacesPause: true);
         }
 
         return RemoveIdle(target);
@@ -90,7 +90,7 @@ internal sealed partial class PoolScheduler
     {
         if (Shared.PeekIdle(oldest: true) is not { } oldest)
             return null;
-        oldest.CloseReason ??= reason;
+        oldest.MarkForClose(reason);
         Move(oldest, ServerState.Active);
         return oldest;
     }
@@ -104,14 +104,14 @@ internal sealed partial class PoolScheduler
         var onTarget = Servers.Where(server => ReferenceEquals(server.TargetState, from)).ToList();
         if (onTarget.Find(server => server.State == ServerState.Idle) is { } idle)
         {
-            idle.CloseReason = CloseReason.Rebalanced;
+            idle.MarkForClose(CloseReason.Rebalanced);
             Move(idle, ServerState.Active);
             return PoolDecision.Close(idle, CloseReason.Rebalanced);
         }
 
         if (onlyIdle || onTarget.Find(server => server.CloseReason is null) is not { } busy)
             return null;
-        busy.CloseReason = CloseReason.Rebalanced;
+        busy.MarkForClose(CloseReason.Rebalanced);
         return PoolDecision.Wait("it is in use");
     }
 }

@@ -34,6 +34,7 @@ internal sealed partial class PoolScheduler
     /// <summary>
     /// The time before which no server is opened for the minimum. Waiting clients have pauses of their own.
     /// </summary>
+    private long _nextIdleSequence;
     private long _nextMinimumOpenAt = long.MinValue;
 
     /// <summary>Number of servers to open because others were closed to be moved.</summary>
@@ -207,7 +208,7 @@ internal sealed partial class PoolScheduler
     {
         if (_queue.Count > 0)
             Overload.OnReturned(server, InUseCount, now);
-        (server.IsBeingChecked, server.LeasedAt) = (false, null);
+        server.OnReturned();
         if (server.PendingCancelCount > 0)
         {
             Move(server, ServerState.BeingCanceled);
@@ -230,7 +231,7 @@ internal sealed partial class PoolScheduler
             : null;
         if (!_queue.HasOnlyShared && ShouldEvictForDedicated(next))
         {
-            server.CloseReason = CloseReason.EvictedForSize;
+            server.MarkForClose(CloseReason.EvictedForSize);
             return PoolDecision.Close(server, CloseReason.EvictedForSize);
         }
 
@@ -240,8 +241,7 @@ internal sealed partial class PoolScheduler
             return Assign(server, next, now);
         }
 
-        server.IdleSince = now;
-        server.ReactorIndex = reactorIndex;
+        server.OnIdle(now, reactorIndex, _nextIdleSequence++);
         Move(server, ServerState.Idle);
         return new PoolDecision(PoolAction.MakeIdle, PoolReason.NoWaiters, server);
     }
@@ -264,7 +264,7 @@ internal sealed partial class PoolScheduler
 
             if (Shared.PeekIdle(_isRoundRobin) is { } stale && _queue.Count > _servers.CountBeingChecked())
             {
-                stale.IsBeingChecked = true;
+                stale.BeginCheck();
                 Move(stale, ServerState.Tested);
                 return new PoolDecision(PoolAction.Check, "it was idle for long", stale);
             }
@@ -366,7 +366,7 @@ internal sealed partial class PoolScheduler
     {
         if (server.State != ServerState.Active)
             Move(server, ServerState.Active);
-        server.LeasedAt = now;
+        server.OnLeased(now);
         client.IsAssigned = true;
         return new PoolDecision(PoolAction.Assign, PoolReason.ServerAvailable, server, client);
     }

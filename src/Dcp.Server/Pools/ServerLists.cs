@@ -18,7 +18,6 @@ internal sealed class ServerLists(int reactorCount)
     [
         .. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<PooledServer>()),
     ];
-    private long _nextIdleSequence;
 
     internal int Count { get; private set; }
 
@@ -51,24 +50,19 @@ internal sealed class ServerLists(int reactorCount)
         _new.AddLast(server);
     }
 
-    /// <summary>
-    /// Changes a server's state, and with it the list that contains the server. No other code does. A step that is not
-    /// in the table is a bug and fatal.
-    /// </summary>
+    /// <summary>Changes a server's state, and with it the list that contains the server. No other code does.</summary>
     internal void Move(PooledServer server, ServerState to)
     {
-        if (!IsValidTransition(server.State, to))
-            throw new InvalidOperationException($"A server cannot go from {server.State} to {to}.");
+        var from = server.State;
+        server.ChangeState(to);
         server.List?.Remove(server);
-        if (server.State == ServerState.Idle)
+        if (from == ServerState.Idle)
             IdleCount--;
-        server.State = to;
         switch (to)
         {
             case ServerState.Active:
                 break;
             case ServerState.Idle:
-                server.IdleSequence = _nextIdleSequence++;
                 _idleByReactor[server.ReactorIndex].AddLast(server);
                 IdleCount++;
                 break;
@@ -129,15 +123,4 @@ internal sealed class ServerLists(int reactorCount)
 
         return found;
     }
-
-    private static bool IsValidTransition(ServerState from, ServerState to) =>
-        from switch
-        {
-            ServerState.New => to is ServerState.Active or ServerState.Closed,
-            ServerState.Idle => to is ServerState.Active or ServerState.Tested,
-            ServerState.Active => to is not (ServerState.New or ServerState.Active),
-            ServerState.Tested => to is not (ServerState.New or ServerState.Tested),
-            ServerState.BeingCanceled => to is ServerState.Active or ServerState.Idle or ServerState.Closed,
-            _ => false,
-        };
 }

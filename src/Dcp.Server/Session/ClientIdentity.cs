@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
@@ -6,6 +7,8 @@ namespace Dcp.Server.Session;
 /// <summary>The identity of a client. Each stage of the login adds to it.</summary>
 internal sealed record ClientIdentity
 {
+    private SignedIdentity? _signed;
+
     internal string Database { get; init; } = "(nodb)";
 
     internal string User { get; init; } = "(nouser)";
@@ -38,9 +41,6 @@ internal sealed record ClientIdentity
     /// <summary>The name in its certificate that allowed the login; null: another method did.</summary>
     internal string? CertificateName { get; init; }
 
-    /// <summary>The client's signed identity for row-level security; null: none was needed yet.</summary>
-    internal SignedIdentity? SignedIdentity { get; init; }
-
     /// <summary>The principal in the client's Kerberos ticket, as <c>NAME@REALM</c>; null without a ticket.</summary>
     internal string? Principal { get; init; }
 
@@ -49,4 +49,10 @@ internal sealed record ClientIdentity
 
     /// <summary>The client has asked for the console and may use it.</summary>
     internal bool IsConsole { get; init; }
+
+    /// <summary>The identity for row-level security. It is cached until a reload changes the entry.</summary>
+    internal SignedIdentity GetSigned(IdentityConfig config) =>
+        ReferenceEquals(_signed?.Config, config)
+            ? _signed
+            : _signed = new(config, SignedIdentity.GetName(config, this));
 }

@@ -44,19 +44,6 @@ internal sealed partial class ClientSession
             Reactor.Post(Signal.Set);
     }
 
-    /// <summary>Ends the session because its activity takes too long.</summary>
-    internal void OnTimeout(StopRequest stop)
-    {
-        if (State == ClientState.Waiting && !stop.HasCause)
-        {
-            stop = QueueTimeouts.AddErrorDetail(this, stop);
-            if (Pool?.Database is { Outage.HostErrors: { } hostErrors } database)
-                stop = stop.WithDetail(Outage.CreateError(database.Name, hostErrors).Message);
-        }
-
-        Stop(stop);
-    }
-
     /// <summary>
     /// Ends the session with a fatal error. The client receives it, unless it is in the middle of a message from the
     /// server. Returns false, for callers that pass it on.
@@ -103,7 +90,7 @@ internal sealed partial class ClientSession
     public void Dispose()
     {
         ToServer.Free();
-        _retry?.Release();
+        Retry?.Release();
         ToClient.Dispose();
     }
 
@@ -126,7 +113,7 @@ internal sealed partial class ClientSession
 
         ReadRouter?.End();
         Pool?.OnClientLeft();
-        Slot?.Release();
+        _slot?.Release();
         Host.CancelKeys.Remove(this);
         Host.Log.ClientClosed(
             LogName,

@@ -71,6 +71,15 @@ internal sealed partial class ClientSession
         BecomeIdle();
     }
 
+    /// <summary>Closes the server whose whole session has been read. The next server gets that session.</summary>
+    internal void BeginMigration(SessionMigration migration, CloseReason reason)
+    {
+        Migration = Migration is null ? migration : throw new InvalidOperationException("No server has the session.");
+        DiscardServer(reason);
+    }
+
+    internal void EndMigration() => Migration = null;
+
     /// <summary>
     /// Ends the lease of a server that has no pending replies and has nothing of the client's but a transaction. The
     /// next request gets another server, and does not wait for the rollback.

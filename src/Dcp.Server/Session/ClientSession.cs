@@ -22,8 +22,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     private bool _isErrorSent;
     private SessionStateTracker? _stateTracker;
     private ClientRequest? _request;
-    private RequestRetry? _retry;
-    private Counters? _counters;
+    private ClientSlot? _slot;
 
     /// <summary>A copy of the reference, because a static one is in a cache line of its own.</summary>
     private readonly ChannelSet _noChannels = ChannelSet.Empty;
@@ -58,21 +57,13 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
 
     internal Waiter Waiter { get; }
 
-    internal ClientIdentity Identity { get; set; } = new();
+    internal ClientIdentity Identity { get; private set; } = new();
 
     internal string DatabaseName => Identity.Database;
 
     internal string UserName => Identity.User;
 
-    internal PoolAssignment Assignment
-    {
-        get;
-        set
-        {
-            field = value;
-            _counters = value.Pool?.CountersByReactor[Reactor.Index];
-        }
-    } = PoolAssignment.None;
+    internal PoolAssignment Assignment { get; private set; } = PoolAssignment.None;
 
     internal Pool? Pool => Assignment.Pool;
 
@@ -87,9 +78,6 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal PoolMode Mode => Assignment.Mode;
 
     internal PoolerSettings? Settings => Assignment.Settings;
-
-    /// <summary>The client's slot under the connection limits; null before it has logged in.</summary>
-    internal ClientSlot? Slot { get; set; }
 
     /// <summary>The client's time with a server, if it has one.</summary>
     internal Lease Lease { get; }
@@ -143,24 +131,12 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     }
 
     /// <summary>
-    /// All data from and to the client has been passed on. Clients in login and the console's clients always count as
-    /// flushed.
-    /// </summary>
-    internal bool IsFlushed =>
-        State is ClientState.Login
-        || IsConsole
-        || (
-            Connection.UnsentBytes == 0
-            && ToServer.IsBetweenMessages
-            && ToClient.CanInsertMessage
-            && Lease.Server?.Connection?.UnsentBytes is null or 0
-        );
-
-    /// <summary>
     /// The client's subscription to channels that it listens to without a server of its own; null before its first
     /// LISTEN.
     /// </summary>
-    internal Subscription? Subscription { get; set; }
+    internal Subscription? Subscription { get; private set; }
+
+    internal Subscription EnsureSubscription() => Subscription ??= NotificationRelay.CreateSubscription(this);
 
     /// <summary>The channels of <see cref="Subscription"/>.</summary>
     internal ChannelSet Channels => Subscription is { } subscription ? subscription.Channels : _noChannels;
@@ -176,7 +152,9 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// The same object as <see cref="Statements"/>, but null until the client has prepared a statement, or changed a
     /// setting within a transaction.
     /// </summary>
-    internal StatementRelay? ActiveStatements { get; set; }
+    internal StatementRelay? ActiveStatements { get; private set; }
+
+    internal void ActivateStatements() => ActiveStatements = Statements;
 
     /// <summary>
     /// The client's prepared statements, if they are tracked: not in session pooling, and not with
@@ -196,26 +174,17 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal SessionStateTracker? StateTracker => _stateTracker ?? CreateStateTracker();
 
     /// <summary>Retries requests; null before the first one that may need it.</summary>
-    internal RequestRetry? Retry => _retry;
+    internal RequestRetry? Retry { get; private set; }
 
-    /// <summary>Creates <see cref="Retry"/> if needed.</summary>
-    internal RequestRetry EnsureRetry() => _retry ??= new RequestRetry(this);
+    internal RequestRetry EnsureRetry() => Retry ??= new RequestRetry(this);
 
     /// <summary>The client's whole session, on its way to the next server; null if a server has it.</summary>
-    internal SessionMigration? Migration { get; set; }
+    internal SessionMigration? Migration { get; private set; }
 
     internal ServerRelay ToClient { get; }
 
     /// <summary>The client's key for cancel requests; its value is 0 before one is issued.</summary>
-    internal CancelKey CancelKey
-    {
-        get;
-        set
-        {
-            field = value;
-            ToClient.ClientProcessId = (int)(value.Value >> 32);
-        }
-    } = CancelKey.None;
+    internal CancelKey CancelKey { get; private set; } = CancelKey.None;
 
     /// <summary>The time of the connection, as a timestamp of the reactor's clock.</summary>
     internal long ConnectedAt { get; init; }
@@ -223,7 +192,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal long RequestedAt { get; private set; }
 
     /// <summary>The counters of the session's pool on this reactor.</summary>
-    internal Counters Counters => _counters!;
+    internal Counters Counters { get; private set; } = null!;
 
     /// <summary>
     /// The client's present activity, which may have a <see cref="ClientTimeouts"/>, and its beginning.
@@ -252,6 +221,32 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         }
     }
 
+    /// <summary>Records what a stage of the login has learned. The names are final once there is a pool.</summary>
+    internal void Identify(ClientIdentity identity)
+    {
+        if (Pool is not null && (identity.Database != DatabaseName || identity.User != UserName))
+            throw new InvalidOperationException("A client must stay the user for whom its pool was chosen.");
+        Identity = identity;
+    }
+
+    internal void AssignPool(Pool pool, PoolerSettings settings)
+    {
+        if (Pool is not null)
+            throw new InvalidOperationException("A client has one pool.");
+        Assignment = new PoolAssignment(pool, pool.Settings.PoolMode, settings.SessionStateMode, settings);
+        Counters = pool.CountersByReactor[Reactor.Index];
+    }
+
+    /// <summary>Applies reloaded settings. The client keeps its pool mode and its session state mode.</summary>
+    internal void Reconfigure(PoolerSettings settings) => Assignment = Assignment with { Settings = settings };
+
+    /// <summary>Keeps the client's slot under the connection limits until the session ends.</summary>
+    internal void HoldSlot(ClientSlot slot) =>
+        _slot = _slot is null ? slot : throw new InvalidOperationException("A client has one slot.");
+
+    internal void AssignCancelKey(CancelKey key) =>
+        (CancelKey, ToClient.ClientProcessId) = (key, (int)(key.Value >> 32));
+
     /// <summary>Continues on another connection to the same client, such as the encrypted one.</summary>
     internal void ReplaceConnection(Connection connection) => (Connection, connection.Owner) = (connection, Signal);
 
@@ -264,10 +259,10 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
 
     internal bool IsConsole => Identity.IsConsole;
 
-    /// <summary>
-    /// Called when a cancel request arrives, for a waiting console command or a <see cref="PrependedSync"/>.
-    /// </summary>
-    internal Action? CancelCallback { get; set; }
+    /// <summary>Called for a cancel request, for a console command or a <see cref="PrependedSync"/>.</summary>
+    internal Action? CancelCallback { get; private set; }
+
+    internal void SetCancelCallback(Action? callback) => CancelCallback = callback;
 
     /// <summary>Records that the client has used a setting. A custom one stays defined for it from then on.</summary>
     internal void RecordSettingUse(string setting)
@@ -286,11 +281,11 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         return !TryFinish();
     }
 
-    /// <summary>The session was stopped, or the client has disconnected. Sets the reason.</summary>
+    /// <summary>Ends a session that was stopped, with its error, or whose client has disconnected.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool TryFinish() => (_stopRequest is not null || !Connection.IsAlive) && TrySetCloseReason();
+    internal bool TryFinish() => (_stopRequest is not null || !Connection.IsAlive) && TryFailOrFinish();
 
-    private bool TrySetCloseReason()
+    private bool TryFailOrFinish()
     {
         if (_stopRequest is { } stop)
         {

@@ -103,16 +103,18 @@ internal sealed record ClientTransferState
         if (Address is not null && !Address.Equals(connection.RemoteEndPoint))
             connection.SetProxiedClient(Address);
         var session = host.Adopt(connection, Age);
-        session.Identity = new ClientIdentity
-        {
-            Database = Database,
-            User = User,
-            StartupParameters = StartupParameters,
-            ScramKeys = Keys,
-            CertificateName = CertificateName,
-            Principal = Principal,
-            TlsDescription = TlsNames.Describe(connection),
-        };
+        session.Identify(
+            new ClientIdentity
+            {
+                Database = Database,
+                User = User,
+                StartupParameters = StartupParameters,
+                ScramKeys = Keys,
+                CertificateName = CertificateName,
+                Principal = Principal,
+                TlsDescription = TlsNames.Describe(connection),
+            }
+        );
         session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
         PoolAssigner.Assign(session, database);
         RestoreSettings(session);

@@ -162,7 +162,7 @@ internal sealed class Lease(ClientSession session)
         PendingCommit = default;
         Copy.Invalidate();
         StartedAt = session.Reactor.Now;
-        server.Owner = session.Signal;
+        server.Connection!.Owner = session.Signal;
         if (server.Residue.SequenceOwnerId == session.Id)
             Sequences.OnServerLinked(server);
 
@@ -185,7 +185,7 @@ internal sealed class Lease(ClientSession session)
                 : IdleThresholdDivisor;
         var wasIdle = (StartedAt - server.QuietSince) * divisor >= session.Reactor.Clock.TimestampFrequency;
         _serverUse = wasIdle ? ServerUse.UnusedAfterIdle : ServerUse.Unused;
-        server.HasServed = true;
+        server.MarkServed();
     }
 
     /// <summary>
@@ -321,8 +321,10 @@ internal sealed class Lease(ClientSession session)
     {
         _serverUse = ServerUse.Used;
         _isQueryRunning = true;
-        _queryStartedAt = _queryRequestedAt = Server!.LastRequestAt = session.Reactor.Now;
-        if (Server.Replies.Status == TransactionStatus.Idle)
+        var (server, now) = (Server!, session.Reactor.Now);
+        _queryStartedAt = _queryRequestedAt = now;
+        server.OnRequestSent(now);
+        if (server.Replies.Status == TransactionStatus.Idle)
         {
             StartedAt = _queryStartedAt;
             _queryRequestedAt = RequestedAt ??= StartedAt;

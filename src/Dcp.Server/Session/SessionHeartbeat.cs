@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -16,12 +17,22 @@ internal static class SessionHeartbeat
             return;
         var now = session.Reactor.Now;
         if (!session.IsStopped && ClientTimeouts.FindExpired(session, now) is { } stop)
-            session.OnTimeout(stop);
+            session.Stop(AddWaitCause(session, stop));
         else if (session.State == ClientState.Waiting)
             CheckWaiting(session, now);
         else if (session.State == ClientState.Active)
             CheckActive(session, now);
         ClientLifetimeLimit.OnHeartbeat(session, now);
+    }
+
+    private static StopRequest AddWaitCause(ClientSession session, StopRequest timeout)
+    {
+        if (session.State != ClientState.Waiting || timeout.HasCause)
+            return timeout;
+        timeout = QueueTimeouts.AddErrorDetail(session, timeout);
+        return session.Pool?.Database is { Outage.HostErrors: { } hostErrors } database
+            ? timeout.WithDetail(Outage.CreateError(database.Name, hostErrors).Message)
+            : timeout;
     }
 
     private static void CheckWaiting(ClientSession session, long now)

@@ -99,9 +99,10 @@ internal sealed record ServerTransfer(
         server.OnTakenOver(Age, Parameters);
         if (isIdle)
             server.Residue.DisownSequences();
-        server.TargetState = targetState;
         if (targetState is null)
-            server.CloseReason = CloseReason.HostRemoved;
+            server.MarkForClose(CloseReason.HostRemoved);
+        else
+            server.HoldTarget(targetState);
         pool.Adopt(server);
         return server;
     }

@@ -276,6 +276,6 @@ public sealed class TimeoutTests : IDisposable
             await connectTask;
         }
 
-        Assert.Fail("the kernel takes any number of connections that nobody accepts");
+        Assert.Fail("the listen backlog never filled");
     }
 }

@@ -23,7 +23,7 @@ public sealed class EnumNameTests
     ];
 
     /// <summary>Types whose texts are for developers, or are only compared in memory.</summary>
-    private static readonly Type[] s_exemptTypes = [typeof(Secret), typeof(ServerLists), typeof(ServerTls)];
+    private static readonly Type[] s_exemptTypes = [typeof(Secret), typeof(PooledServer), typeof(ServerTls)];
 
     [Fact]
     public void The_name_of_an_enum_member_never_becomes_text() =>

@@ -8,6 +8,8 @@ namespace Dcp.Tests.Pools;
 /// <summary>A server without a connection.</summary>
 internal sealed class FakeServer : PooledServer
 {
+    internal FakeServer(int reactorIndex = 0, long now = 0) => (ReactorIndex, ConnectedAt) = (reactorIndex, now);
+
     internal bool IsAlive { get; set; } = true;
 
     internal override bool IsUsable => IsAlive;
@@ -53,13 +55,11 @@ internal sealed class FakePool : IPoolConstraints
         : new SlotRejection(SharedLimit, TimeSpan.Zero);
 
     public PooledServer CreateServer(int reactorIndex, Waiter? client) =>
-        new FakeServer
+        new FakeServer(reactorIndex, Now)
         {
             Id = ++_lastServerId,
-            ReactorIndex = reactorIndex,
-            ConnectedAt = Now,
             DedicatedStartupParameters = client is null ? null : [],
-            IsListening = client?.Kind == ServerKind.Listening,
+            Kind = client?.Kind ?? ServerKind.Shared,
         };
 
     internal static Waiter CreateWaiter(

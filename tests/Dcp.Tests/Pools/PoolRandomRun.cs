@@ -151,13 +151,14 @@ internal sealed class PoolRandomRun
     {
         var client = _clientsByServer[server];
         _clientsByServer.Remove(server);
-        server.HasServed = true;
-        server.PendingCancelCount = selector % 10 == 0 ? 1 : 0;
+        server.MarkServed();
+        if (selector % 10 == 0)
+            server.BeginCancel();
         ((FakeServer)server).IsAlive = selector % 10 != 1;
         Return(server, client.ReactorIndex);
         if (server.PendingCancelCount == 0)
             return;
-        server.PendingCancelCount = 0;
+        server.EndCancel();
         Return(server, client.ReactorIndex);
     }
 
@@ -179,7 +180,7 @@ internal sealed class PoolRandomRun
             if (opened.Client is null)
             {
                 ServerLoginFailure failure = new(
-                    new PoolError("08006", "nobody there"),
+                    new PoolError("08006", "connection refused"),
                     IsRejected: false,
                     IsUnreachable: true
                 );
@@ -221,7 +222,7 @@ internal sealed class PoolRandomRun
         {
             case PoolAction.Assign:
                 Assert.True(_waiting.Remove(decision.Client!), "it did not wait");
-                Assert.True(_clientsByServer.TryAdd(server, decision.Client!), "somebody has it already");
+                Assert.True(_clientsByServer.TryAdd(server, decision.Client!), "another client has this server");
                 Assert.False(_pool.IsPaused);
                 Assert.False(
                     _isAutoSized && InUseCount > Math.Max(_autoSize, _clientsByServer.Count - 1 + _opening.Count),

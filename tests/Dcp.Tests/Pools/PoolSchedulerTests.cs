@@ -19,7 +19,7 @@ public sealed class PoolSchedulerTests
         IsRejected: true
     );
     private static readonly ServerLoginFailure s_unreachable = new(
-        new PoolError("08006", "nobody there"),
+        new PoolError("08006", "connection refused"),
         false,
         IsUnreachable: true
     );
@@ -283,7 +283,7 @@ public sealed class PoolSchedulerTests
         FakePool pool = new(s_poolOfTwo with { ServerLifetime = TimeSpan.Zero });
         var server = Assert.Single(pool.OpenIdleServers(1));
         pool.Acquire(FakePool.CreateWaiter());
-        server.HasServed = true;
+        server.MarkServed();
 
         Assert.Equal(CloseReason.LifetimeExpired, pool.Release(server).CloseReason);
     }
@@ -384,7 +384,8 @@ public sealed class PoolSchedulerTests
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 4 });
         var servers = pool.OpenIdleServers(4);
         var target = CreateTarget();
-        servers[0].TargetState = servers[3].TargetState = target;
+        servers[0].HoldTarget(target);
+        servers[3].HoldTarget(target);
         pool.Acquire(FakePool.CreateWaiter());
 
         Assert.Equal([servers[0]], pool.Scheduler.MarkForClose(target, CloseReason.HostDown));
@@ -398,7 +399,8 @@ public sealed class PoolSchedulerTests
         FakePool pool = new(s_poolOfTwo);
         var servers = pool.OpenIdleServers(2);
         var target = CreateTarget();
-        servers[0].TargetState = servers[1].TargetState = target;
+        servers[0].HoldTarget(target);
+        servers[1].HoldTarget(target);
         pool.Acquire(FakePool.CreateWaiter());
 
         Assert.Same(servers[0], pool.Scheduler.RebalanceOne(target, onlyIdle: true)?.Server);
@@ -494,11 +496,11 @@ public sealed class PoolSchedulerTests
         var server = pool.OpenServer();
         var client = FakePool.CreateWaiter();
         pool.Acquire(client);
-        server.PendingCancelCount = 1;
+        server.BeginCancel();
         Assert.Equal(PoolAction.Wait, pool.Release(server).Action);
         Assert.Equal(ServerState.BeingCanceled, server.State);
 
-        server.PendingCancelCount = 0;
+        server.EndCancel();
 
         Assert.Same(client, pool.Release(server).Client);
     }

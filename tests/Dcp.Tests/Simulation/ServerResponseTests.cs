@@ -57,7 +57,7 @@ public sealed class ServerResponseTests
         var server = AcquireServer(world);
         MemoryTransport.RunInContext(server.Reactor, () =>
         {
-            server.OnNotification = _ => Assert.Fail("the notification belongs to the next answer");
+            server.RouteNotifications(_ => Assert.Fail("the notification belongs to the next answer"));
             server.Replies.OnSent(Request.Query);
             server.Replies.OnSent(Request.Query);
             var connection = server.Connection!;
@@ -87,7 +87,7 @@ public sealed class ServerResponseTests
         Task<ServerQueryResult>? pendingQuery = null;
         MemoryTransport.RunInContext(server.Reactor, () =>
         {
-            server.Owner = owner;
+            server.Connection!.Owner = owner;
             pendingQuery = ServerQuery.QueryAsync(server, "echo here");
             Assert.NotSame(owner, server.Connection!.Owner);
         });

@@ -30,14 +30,14 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
 
         context.Log(Name);
         host.Suspend(session);
-        session.CancelCallback = host.Resume;
+        session.SetCancelCallback(host.Resume);
         try
         {
             await WaitAsync(context, host, session);
         }
         finally
         {
-            session.CancelCallback = null;
+            session.SetCancelCallback(null);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
         var startedAt = session.Reactor.Now;
         while (host.IsSuspended)
         {
-            if ((await host.CollectAsync(other => other.IsFlushed)).TrueForAll(isFlushed => isFlushed))
+            if ((await host.CollectAsync(IsFlushed)).TrueForAll(isFlushed => isFlushed))
             {
                 context.Complete(Name);
                 return;
@@ -54,7 +54,7 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
 
             var timeout = host.Settings.SuspendTimeout;
             if (timeout > TimeSpan.Zero && session.Reactor.Elapsed(startedAt, session.Reactor.Now) >= timeout)
-                host.Stop(StopRequest.SuspendTimeout, other => !other.IsFlushed);
+                host.Stop(StopRequest.SuspendTimeout, other => !IsFlushed(other));
             var timer = session.Reactor.Schedule(s_pollInterval, session.Signal.Set);
             var isAlive = await session.WaitForEventAsync();
             timer.Cancel();
@@ -64,4 +64,15 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
 
         context.Error("resumed before all buffers were flushed", SqlState.QueryCanceled);
     }
+
+    /// <summary>All data from and to the client has been passed on. Logins and the console do not count.</summary>
+    private static bool IsFlushed(ClientSession session) =>
+        session.State is ClientState.Login
+        || session.IsConsole
+        || (
+            session.Connection.UnsentBytes == 0
+            && session.ToServer.IsBetweenMessages
+            && session.ToClient.CanInsertMessage
+            && session.Lease.Server?.Connection?.UnsentBytes is null or 0
+        );
 }

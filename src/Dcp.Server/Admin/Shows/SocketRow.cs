@@ -103,7 +103,7 @@ internal sealed record SocketRow
         var state = server.State switch
         {
             ServerState.New => "new",
-            _ when server.IsListening => "listening",
+            _ when server.Kind == ServerKind.Listening => "listening",
             ServerState.Idle when server.Pool.NeedsCheck(server) => "used",
             ServerState.Idle => "idle",
             ServerState.Tested => "tested",

@@ -121,11 +121,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
         }
 
         pool.Return(server);
-        pool.WithLock(_ =>
-        {
-            if (server.State == ServerState.Idle)
-                server.IdleSince = idleSince;
-        });
+        pool.WithLock(_ => server.RestoreIdleSince(idleSince));
         return [.. result.Rows.SelectMany(row => row).OfType<string>()];
     }
 

@@ -299,8 +299,7 @@ internal sealed class HostLimit
         var server = scheduler.Servers.FirstOrDefault(server =>
             server is { State: ServerState.Active, Kind: ServerKind.Shared, CloseReason: null }
         );
-        if (server is not null)
-            server.CloseReason = CloseReason.Yielded;
+        server?.MarkForClose(CloseReason.Yielded);
         return server is not null;
     }
 

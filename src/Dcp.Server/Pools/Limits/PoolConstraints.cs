@@ -142,12 +142,11 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         client is not null
             ? new ServerConnection(pool, client.Reactor)
             {
-                ReactorIndex = reactorIndex,
                 DedicatedStartupParameters = client.DedicatedStartupParameters,
-                IsListening = client.ListenEndPoint is not null,
+                Kind = client.Kind,
                 RequiredEndPoint = client.ListenEndPoint,
             }
-            : new ServerConnection(pool, pool.Reactors[reactorIndex]) { ReactorIndex = reactorIndex };
+            : new ServerConnection(pool, pool.Reactors[reactorIndex]);
 
     /// <summary>Acquires a slot even above the limits, because the server is already open.</summary>
     internal void ForceAcquire()

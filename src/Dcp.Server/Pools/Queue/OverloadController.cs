@@ -58,7 +58,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     {
         if (server.LeasedAt is not { } leasedAt)
             return;
-        server.LeasedAt = null;
+        server.OnAbandoned();
         var (waited, duration) = (leasedAt - client.WaitingSince, Math.Max(0, now - leasedAt));
         if (waited > duration)
             RecordAbandoned(client, now);

@@ -67,7 +67,7 @@ internal static class AsyncMessages
                     FinalMessages.TryRecord(server, BackendCode.NoticeResponse, body);
                     break;
                 case BackendCode.NotificationResponse:
-                    server.OnNotification?.Invoke(body);
+                    server.NotificationReader?.Invoke(body);
                     break;
                 case BackendCode.ParameterStatus:
                     if (!ParameterStatusMessage.TryParse(body, out var status))

@@ -100,7 +100,7 @@ internal static class ServerActivator
         {
             // The reason is already in the log.
             var error =
-                failure.IsRejected && !server.IsListening
+                failure.IsRejected && server.Kind != ServerKind.Listening
                     ? failure.Error with
                     {
                         Reason = CloseReason.LoginFailed,

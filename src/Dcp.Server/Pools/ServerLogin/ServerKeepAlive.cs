@@ -15,7 +15,7 @@ namespace Dcp.Server.Pools;
 /// ends a connection whose peer does not read, which <c>ServerLiveness</c> prevents. It cannot do so through a proxy's
 /// buffers, so by default only a direct connection gets that setting.
 /// </remarks>
-internal static class ServerKeepAlive
+internal sealed class ServerKeepAlive(ServerConnection server)
 {
     private const int ProbeCount = 3;
     private const string PortQuery = "SELECT pg_catalog.inet_client_port()";
@@ -28,6 +28,9 @@ internal static class ServerKeepAlive
     /// <summary>The timeout must be long enough for its probes, and short enough for the kernel's idle time.</summary>
     private const int MinSeconds = ProbeCount + 1,
         MaxSeconds = short.MaxValue;
+
+    /// <summary>The TCP settings of the server's login; null if another process has logged in.</summary>
+    private (KeepAliveLevel Level, TimeSpan Timeout)? _settings;
 
     /// <summary>The time after which the database is to give up on dcp; zero to leave that to the database.</summary>
     internal static TimeSpan GetDatabaseTimeout(Pool pool, EndPoint? endPoint) =>
@@ -62,8 +65,7 @@ internal static class ServerKeepAlive
     /// again.
     /// </summary>
     /// <param name="logIn">Connects, and logs in with <see cref="GetParameters"/>.</param>
-    internal static async Task<ServerLoginFailure?> LogInAsync(
-        ServerConnection server,
+    internal async Task<ServerLoginFailure?> LogInAsync(
         TargetState target,
         SharedDeadline deadline,
         Func<Task<ServerLoginFailure?>> logIn
@@ -72,20 +74,20 @@ internal static class ServerKeepAlive
         var timeout = GetDatabaseTimeout(server.Pool, target.EndPoint);
         var isAuto = server.Pool.Settings.ServerKeepAliveTimeout is null;
         var level =
-            timeout == TimeSpan.Zero || !IsWanted(server) ? KeepAliveLevel.None
+            timeout == TimeSpan.Zero || !IsWanted ? KeepAliveLevel.None
             : target.KeepAliveLevel is KeepAliveLevel.Probes && !isAuto ? KeepAliveLevel.Full
             : target.KeepAliveLevel ?? KeepAliveLevel.Full;
-        server.KeepAlive = (level, timeout);
+        _settings = (level, timeout);
         var failure = await logIn();
         if (level == KeepAliveLevel.None || (failure is not null && !MayBeCausedBySettings(failure)))
             return failure;
 
         if (failure is not null)
         {
-            server.KeepAlive = (KeepAliveLevel.None, timeout);
+            _settings = (KeepAliveLevel.None, timeout);
             var retryFailure = await logIn();
             if (retryFailure is null)
-                Limit(server, target, KeepAliveLevel.None, $"it rejects the settings ({failure.Error.Message})");
+                Limit(target, KeepAliveLevel.None, $"it rejects the settings ({failure.Error.Message})");
             return retryFailure;
         }
 
@@ -102,19 +104,19 @@ internal static class ServerKeepAlive
 
         if (server.IsUsable)
         {
-            Limit(server, target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
+            Limit(target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
             FrontendMessages.WriteTerminate(server.Connection!);
         }
 
         server.Connection!.Close();
-        server.KeepAlive = (KeepAliveLevel.Probes, timeout);
+        _settings = (KeepAliveLevel.Probes, timeout);
         return await logIn();
     }
 
-    /// <summary>The startup parameters for a server's login.</summary>
-    internal static IEnumerable<KeyValuePair<string, string>> GetParameters(ServerConnection server)
+    /// <summary>The startup parameters for the server's login.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> GetParameters()
     {
-        if (server.KeepAlive is not (var level, var timeout) || level == KeepAliveLevel.None)
+        if (_settings is not (var level, var timeout) || level == KeepAliveLevel.None)
             yield break;
         var (idle, interval) = Split(timeout);
         yield return new("tcp_keepalives_idle", $"{idle}");
@@ -124,9 +126,9 @@ internal static class ServerKeepAlive
             yield return new("tcp_user_timeout", $"{(long)timeout.TotalMilliseconds}");
     }
 
-    /// <summary>The database's tcp_user_timeout for a server; zero if dcp has set none.</summary>
-    internal static TimeSpan GetUserTimeout(ServerConnection server) =>
-        server.KeepAlive switch
+    /// <summary>The database's tcp_user_timeout for the server; zero if dcp has set none.</summary>
+    internal TimeSpan UserTimeout =>
+        _settings switch
         {
             // Another process has logged in, probably with the same configuration.
             null => GetDatabaseTimeout(server.Pool, server.EndPoint),
@@ -149,7 +151,7 @@ internal static class ServerKeepAlive
     /// Replication has wal_sender_timeout, and a listening server holds no locks. Startup parameters would override
     /// the entry's own options.
     /// </summary>
-    private static bool IsWanted(ServerConnection server) =>
+    private bool IsWanted =>
         server is { DedicatedStartupParameters: null, Dialect.NeedsKeepAliveSettings: true }
         && server.Pool.Database.Config.Options?.Contains("tcp_", StringComparison.OrdinalIgnoreCase) != true;
 
@@ -158,7 +160,7 @@ internal static class ServerKeepAlive
         failure is { IsRejected: true, IsFromServer: true }
         && failure.Error.SqlState is not (['2', '8', ..] or SqlState.InvalidCatalogName);
 
-    private static void Limit(ServerConnection server, TargetState target, KeepAliveLevel level, string reason)
+    private void Limit(TargetState target, KeepAliveLevel level, string reason)
     {
         if (target.KeepAliveLevel != level)
             server.Pool.Set.Log.Note(

@@ -127,11 +127,11 @@ internal static partial class ServerLogin
 
     private static void OnConnected(ServerConnection server, TargetSet targets, TargetState target)
     {
-        server.TargetState = target;
+        server.HoldTarget(target);
         targets.OnConnected(target);
         // The host may have been taken out of use during the login.
         if (!target.IsAvailable)
-            server.CloseReason ??= CloseReason.HostDrained;
+            server.MarkForClose(CloseReason.HostDrained);
         server.OnAccepted();
         DatabaseTargets.OnRoleReported(server);
     }

@@ -91,7 +91,7 @@ internal static partial class ServerLogin
         SharedDeadline deadline
     )
     {
-        var failure = await ServerKeepAlive.LogInAsync(server, targetState, deadline, () =>
+        var failure = await server.KeepAlive.LogInAsync(targetState, deadline, () =>
             ConnectAndLogInAsync(server, targetState, endPoint, credentials, encryption, deadline)
         );
         if (failure is not null)
@@ -226,7 +226,7 @@ internal static partial class ServerLogin
                 new("user", server.Pool.User.Name),
                 new("database", server.Pool.Database.Config.DbName),
                 .. server.DedicatedStartupParameters ?? GetStartupParameters(server.Pool),
-                .. ServerKeepAlive.GetParameters(server),
+                .. server.KeepAlive.GetParameters(),
             ]
         );
         server.Connection!.Flush();

@@ -33,7 +33,7 @@ internal sealed class DefaultsChangeDetector
 
         _lastObserved = new ObservedDefaults(target, defaults, reactor.Now);
         server.Pool.DrainTarget(target, CloseReason.ConfigurationChanged, abort: false);
-        server.CloseReason = null;
+        _ = server.Unmark(CloseReason.ConfigurationChanged);
     }
 
     private sealed record ObservedDefaults(TargetState Target, ParameterValues Defaults, long? ReplacedAt);

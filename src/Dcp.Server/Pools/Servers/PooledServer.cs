@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
@@ -17,33 +18,21 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// </summary>
     internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartupParameters { get; init; }
 
-    /// <summary>
-    /// The server serves a single client, and takes no slot in the pool, because the client already had it in another
-    /// process.
-    /// </summary>
-    internal bool IsInherited { get; init; }
+    /// <summary>Shared without <see cref="DedicatedStartupParameters"/>, whatever it was created with.</summary>
+    internal ServerKind Kind
+    {
+        get => DedicatedStartupParameters is null ? ServerKind.Shared : field;
+        init;
+    } = ServerKind.Dedicated;
 
-    /// <summary>
-    /// The server listens to notifications for all clients of the database, and runs no queries for them.
-    /// </summary>
-    internal bool IsListening { get; init; }
-
-    internal ServerKind Kind =>
-        DedicatedStartupParameters is null ? ServerKind.Shared
-        : IsListening ? ServerKind.Listening
-        : IsInherited ? ServerKind.Inherited
-        : ServerKind.Dedicated;
-
-    /// <summary>
-    /// The server's state, which is the list that contains it. Only <see cref="ServerLists.Move"/> changes it.
-    /// </summary>
-    internal ServerState State { get; set; }
+    /// <summary>The server's state, which is the list that contains it.</summary>
+    internal ServerState State { get; private set; }
 
     /// <summary>The server runs the check query. If that succeeds, a waiting client gets the server.</summary>
-    internal bool IsBeingChecked { get; set; }
+    internal bool IsBeingChecked { get; private set; }
 
     /// <summary>Index of the reactor on which the pool last had the server.</summary>
-    internal int ReactorIndex { get; set; }
+    internal int ReactorIndex { get; private protected set; }
 
     /// <summary>The connection is alive and in sync, and has no unread bytes.</summary>
     internal abstract bool IsUsable { get; }
@@ -52,32 +41,24 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// The target that counts this connection; null before its login and after its end. Set without a lock; any thread
     /// may read it.
     /// </summary>
-    internal TargetState? TargetState { get; set; }
+    internal TargetState? TargetState { get; private set; }
 
     /// <summary>The time of the login, as a timestamp.</summary>
-    internal long ConnectedAt { get; set; }
-
-    /// <summary>
-    /// Its standby has reported a position after the server's login, so it has not restarted unnoticed.
-    /// </summary>
-    internal bool IsLagVerified { get; set; }
-
-    /// <summary>The TCP settings of its login; null if another process has logged in.</summary>
-    internal (KeepAliveLevel Level, TimeSpan Timeout)? KeepAlive { get; set; }
+    internal long ConnectedAt { get; private protected set; }
 
     /// <summary>The server has run queries of clients.</summary>
-    internal bool HasServed { get; set; }
+    internal bool HasServed { get; private set; }
 
     /// <summary>
     /// The time at which the pool gave the server to a client; null if the server has none, or that client has given
     /// up.
     /// </summary>
-    internal long? LeasedAt { get; set; }
+    internal long? LeasedAt { get; private set; }
 
-    internal long IdleSince { get; set; }
+    internal long IdleSince { get; private set; }
 
     /// <summary>The time of the last request that the server received with no replies pending.</summary>
-    internal long LastRequestAt { get; set; }
+    internal long LastRequestAt { get; private set; }
 
     /// <summary>
     /// The time since which the database may have been waiting for a request. The time of the last response is less
@@ -86,26 +67,84 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     internal long QuietSince => Math.Max(LastRequestAt, ConnectedAt);
 
     /// <summary>The position in the order in which servers became idle.</summary>
-    internal long IdleSequence { get; set; }
+    internal long IdleSequence { get; private set; }
 
     /// <summary>
     /// The reason to close the server when it comes back, such as a changed configuration or a pause; null if it may
     /// stay. Any thread.
     /// </summary>
-    internal CloseReason? CloseReason { get; set; }
+    internal CloseReason? CloseReason { get; private set; }
 
     /// <summary>Its pinned client runs nothing until RESUME, so PAUSE need not wait. Any thread may read.</summary>
-    internal bool IsParked { get; set; }
+    internal bool IsParked { get; private set; }
 
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
-    internal int PendingCancelCount { get; set; }
+    internal int PendingCancelCount { get; private set; }
 
-    /// <summary>Keeps an earlier reason, except a pause, which a pinned client's server may outlast.</summary>
-    internal void MarkForClose(CloseReason reason)
+    /// <summary>For <see cref="ServerLists.Move"/>. A step that is not in the table is a bug and fatal.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void ChangeState(ServerState to)
     {
-        if (CloseReason is null || CloseReason == CloseReason.Paused)
+        if (!IsValidTransition(State, to))
+            ThrowInvalidTransition(to);
+        State = to;
+    }
+
+    internal void OnLeased(long now) => LeasedAt = now;
+
+    internal void MarkServed() => HasServed = true;
+
+    internal void OnRequestSent(long now) => LastRequestAt = now;
+
+    /// <summary>Records that the client has given up its transaction, so that its duration does not count.</summary>
+    internal void OnAbandoned() => LeasedAt = null;
+
+    internal void OnReturned() => (IsBeingChecked, LeasedAt) = (false, null);
+
+    internal void OnIdle(long now, int reactorIndex, long sequence) =>
+        (IdleSince, ReactorIndex, IdleSequence) = (now, reactorIndex, sequence);
+
+    /// <summary>Continues the idle time from before an internal query, unless a client has the server now.</summary>
+    internal void RestoreIdleSince(long idleSince)
+    {
+        if (State == ServerState.Idle)
+            IdleSince = idleSince;
+    }
+
+    internal void BeginCheck() =>
+        IsBeingChecked = State == ServerState.Idle ? true : throw new InvalidOperationException("A server is in use.");
+
+    internal void SetParked(bool isParked) => IsParked = isParked;
+
+    internal void BeginCancel() => PendingCancelCount++;
+
+    internal void EndCancel()
+    {
+        if (PendingCancelCount == 0)
+            throw new InvalidOperationException("No cancel request is on its way.");
+        PendingCancelCount--;
+    }
+
+    /// <summary>Records the target that counts this server until <see cref="ReleaseTarget"/>.</summary>
+    internal void HoldTarget(TargetState target) =>
+        TargetState = TargetState is null ? target : throw new InvalidOperationException("A server has one target.");
+
+    internal void ReleaseTarget()
+    {
+        TargetState?.Release();
+        TargetState = null;
+    }
+
+    /// <summary>Keeps an earlier reason.</summary>
+    /// <param name="replacesPause">Does not keep a pause, which a pinned client's server may outlast.</param>
+    internal void MarkForClose(CloseReason reason, bool replacesPause = false)
+    {
+        if (CloseReason is null || (replacesPause && CloseReason == CloseReason.Paused))
             CloseReason = reason;
     }
+
+    /// <summary>Keeps a server that is marked for this reason. Returns any other reason to close it.</summary>
+    internal CloseReason? Unmark(CloseReason reason) => CloseReason == reason ? CloseReason = null : CloseReason;
 
     /// <summary>The server could run a request of a client with these parameters as it is.</summary>
     internal virtual bool MatchesParameters(ParameterValues parameters) => true;
@@ -113,6 +152,20 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>The lifetime, shortened by this server's jitter.</summary>
     internal long GetJitteredLifetime(long lifetime, int jitterPercent) =>
         jitterPercent == 0 ? lifetime : (long)(lifetime * (1 - (jitterPercent / 100.0 * ConnectionIds.GetJitter(Id))));
+
+    private static bool IsValidTransition(ServerState from, ServerState to) =>
+        from switch
+        {
+            ServerState.New => to is ServerState.Active or ServerState.Closed,
+            ServerState.Idle => to is ServerState.Active or ServerState.Tested,
+            ServerState.Active => to is not (ServerState.New or ServerState.Active),
+            ServerState.Tested => to is not (ServerState.New or ServerState.Tested),
+            ServerState.BeingCanceled => to is ServerState.Active or ServerState.Idle or ServerState.Closed,
+            _ => false,
+        };
+
+    private void ThrowInvalidTransition(ServerState to) =>
+        throw new InvalidOperationException($"A server cannot go from {State} to {to}.");
 }
 
 /// <summary>The use of a server, which decides the limits that apply to it.</summary>

@@ -23,9 +23,11 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     {
         Pool = pool;
         _firstReactor = reactor;
+        ReactorIndex = reactor.Index;
         StartedAt = ConnectedAt = reactor.Now;
         Id = pool.Set.ConnectionIds.Next();
         Defaults = new SettingDefaults(this);
+        KeepAlive = new ServerKeepAlive(this);
     }
 
     internal Pool Pool { get; }
@@ -45,6 +47,11 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     /// <summary>The encryption, as in SHOW SERVERS; empty without TLS.</summary>
     internal string TlsDescription { get; private set; } = "";
+
+    internal ServerKeepAlive KeepAlive { get; }
+
+    /// <summary>Its standby has reported a position since the login, so it has not restarted unnoticed.</summary>
+    internal bool IsLagVerified { get; private set; }
 
     internal ReplyQueue Replies { get; } = new();
 
@@ -72,7 +79,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// Called with the body of each notification that arrives while no relay reads from the server; null if no client
     /// listens.
     /// </summary>
-    internal NotificationReader? OnNotification { get; set; }
+    internal NotificationReader? NotificationReader { get; private set; }
 
     /// <summary>
     /// All parameters that the server reported at its login, including read-only ones, in their order.
@@ -140,9 +147,17 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     /// <summary>Records the client for which the server runs auth_query, which leaves nothing in the session.</summary>
-    internal void LinkForAuthQuery(long clientId) => (LinkedClientId, HasServed) = (clientId, true);
+    internal void LinkForAuthQuery(long clientId)
+    {
+        LinkedClientId = clientId;
+        MarkServed();
+    }
 
-    internal void Unlink() => (LinkedClientId, OnNotification) = (0, null);
+    internal void Unlink() => (LinkedClientId, NotificationReader) = (0, null);
+
+    internal void RouteNotifications(NotificationReader? reader) => NotificationReader = reader;
+
+    internal void OnLagVerified() => IsLagVerified = true;
 
     /// <summary>Records an error from the server.</summary>
     internal void OnError(bool isShutdown) => HasSentShutdown = isShutdown;
@@ -170,11 +185,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal string LocalAddress =>
         AddressFormatter.Format(Connection?.LocalEndPoint, Environment.ProcessId, Target?.Port ?? 0);
 
-    internal IConnectionOwner? Owner
-    {
-        set => Connection!.Owner = value;
-    }
-
     /// <summary><c>S-0x2a: db/user@1.2.3.4:5678</c>, as PgBouncer names a server in its log.</summary>
     internal string LogName =>
         $"S-0x{Id:x}: {Pool.Database.Name}/{Pool.User.Name}@{AddressFormatter.Format(EndPoint, ProcessId, Target?.Port ?? 0)}";
@@ -199,17 +209,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
             values.With(name, parameters[name] ?? values[name]!)
         );
         Overrides = parameters.Where(name => parameters[name] != Defaults.Reported[name]);
-        HasServed = true;
+        MarkServed();
         Residue.OnTakenOver(isShared: Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.ResetsBetweenClients);
         Statements.InvalidateUnnamed();
-    }
-
-    /// <summary>The target stops counting this server.</summary>
-    internal void ReleaseTarget()
-    {
-        if (TargetState is { } targetState)
-            targetState.Release();
-        TargetState = null;
     }
 
     /// <summary>Makes the server its own owner while it is idle, so that its end is noticed at once.</summary>

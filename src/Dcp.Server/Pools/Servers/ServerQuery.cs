@@ -236,7 +236,7 @@ internal static class ServerQuery
             case BackendCode.RowDescription or BackendCode.DataRow when result?.TryAdd(code, body) == false:
                 return false;
             case BackendCode.NotificationResponse:
-                server.OnNotification?.Invoke(body);
+                server.NotificationReader?.Invoke(body);
                 break;
             case BackendCode.CommandComplete:
                 result?.CompletedCount += 1;

@@ -1,8 +1,7 @@
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The states of a server connection, in PgBouncer's words (SHOW SERVERS). Only <see cref="ServerLists"/> changes them,
-/// in one place, which rejects steps that are not in its table.
+/// The states of a server connection, in PgBouncer's words (SHOW SERVERS). Only <see cref="ServerLists"/> changes them.
 /// </summary>
 internal enum ServerState
 {

@@ -93,8 +93,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         client.Reactor.Post(() =>
         {
             var current = client.Lease.Server is { Connection.IsAlive: true } server ? server : null;
-            if (current is not null)
-                current.PendingCancelCount++;
+            current?.BeginCancel();
             completion.SetResult(current);
         });
         var reserved = await completion.Task;

@@ -53,7 +53,7 @@ internal sealed class CancelKeys(Func<int> peerId)
             }
 
             key = BinaryPrimitives.ReadUInt64BigEndian(bytes);
-            session.CancelKey = new(key, session.Identity.HasLongCancelKey ? bytes[BaseLength..].ToArray() : []);
+            session.AssignCancelKey(new(key, session.Identity.HasLongCancelKey ? bytes[BaseLength..].ToArray() : []));
         } while (!_sessions.TryAdd(key, session));
 
         BackendMessages.WriteBackendKeyData(
@@ -66,7 +66,7 @@ internal sealed class CancelKeys(Func<int> peerId)
     /// <summary>Gives the session the key that it had in another process.</summary>
     internal void Restore(ClientSession session, ulong key, byte[] tail)
     {
-        session.CancelKey = new(key, tail);
+        session.AssignCancelKey(new(key, tail));
         _sessions[key] = session;
     }
 

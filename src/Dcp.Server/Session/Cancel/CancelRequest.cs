@@ -118,7 +118,7 @@ internal static class CancelRequest
 
         if (IsIdle(target) || target.Lease.Server is not { PendingCancelCount: < MaxInFlight } server)
             return true;
-        server.PendingCancelCount++;
+        server.BeginCancel();
         var outcome = Outcome.Unconfirmed;
         try
         {
@@ -127,7 +127,7 @@ internal static class CancelRequest
         finally
         {
             if (outcome == Outcome.Unconfirmed)
-                server.CloseReason ??= CloseReason.CancelUnconfirmed;
+                server.MarkForClose(CloseReason.CancelUnconfirmed);
             server.Pool.OnCancelCompleted(server);
         }
 
@@ -186,7 +186,7 @@ internal static class CancelRequest
             return Outcome.NotSent;
         var isConfirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, timeout);
         if (server.Dialect.ForwardsCancelRequests)
-            server.CloseReason ??= CloseReason.CancelPending;
+            server.MarkForClose(CloseReason.CancelPending);
         return isConfirmed ? Outcome.Confirmed : Outcome.Unconfirmed;
     }
 

@@ -38,7 +38,7 @@ internal sealed class ClientSlot
             return Reject(session, "max_user_client_connections");
         }
 
-        session.Slot = new ClientSlot(databaseLimit, userLimit);
+        session.HoldSlot(new ClientSlot(databaseLimit, userLimit));
         return true;
     }
 

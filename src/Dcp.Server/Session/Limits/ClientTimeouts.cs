@@ -77,8 +77,8 @@ internal static class ClientTimeouts
             : (settings.QueryWaitTimeout, StopRequest.QueryWaitTimeout);
 
     /// <summary>
-    /// Applications wait for a database that has not let dcp in yet, because it may be starting or full for a moment. A
-    /// person who tries a new configuration with psql needs the reason instead.
+    /// Applications wait for a database that has not let dcp in yet, because it may be starting or full for a moment.
+    /// psql gets the reason instead, because administrators use it to test a new configuration.
     /// </summary>
     private static PoolError? GetErrorForPsql(ClientSession session)
     {

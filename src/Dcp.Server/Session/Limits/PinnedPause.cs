@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
@@ -18,7 +19,10 @@ internal static class PinnedPause
 
     /// <summary>The client is pinned in transaction or statement pooling, and is between two transactions.</summary>
     internal static bool IsIdlePinned(ClientSession session) =>
-        session is { Activity: Activity.Idle or Activity.Queue, StateTracker.IsPinned: true }
+        IsBetweenTransactions(session) && session.StateTracker is { IsPinned: true };
+
+    private static bool IsBetweenTransactions(ClientSession session) =>
+        session.Activity is Activity.Idle or Activity.Queue
         && session.Lease
             is { IsIntercepting: false, Server: { Replies.IsInSync: true, DedicatedStartupParameters: null } }
         && session.ToServer.IsBetweenMessages;
@@ -30,9 +34,13 @@ internal static class PinnedPause
             .WithDetail("The session was pinned to a server connection. Its locks and temporary tables are gone.");
 
     /// <summary>Parks or releases the client's server. True if the client's next request has to wait.</summary>
-    internal static bool Holds(ClientSession session, ServerConnection server)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool Holds(ClientSession session, ServerConnection server) =>
+        session.StateTracker is { IsPinned: true } && HoldsPinned(session, server);
+
+    private static bool HoldsPinned(ClientSession session, ServerConnection server)
     {
-        if (!IsIdlePinned(session))
+        if (!IsBetweenTransactions(session))
             return false;
         if (session.Host.ShutdownRequest is { } shutdown)
             return HoldForShutdown(session, server, shutdown);
@@ -49,7 +57,7 @@ internal static class PinnedPause
         var wasParked = server.IsParked;
         if (Holds(session, server))
             return;
-        server.IsParked = false;
+        server.SetParked(false);
         if (wasParked)
             session.Signal.Set();
         // Some messages, such as Flush, begin no query that would end the wait.
@@ -61,12 +69,14 @@ internal static class PinnedPause
     {
         if (session.Activity == Activity.Idle && !session.HasNoInput)
             session.BeginActivity(Activity.Queue);
-        return server.IsParked =
+        var isHeld =
             session.Activity == Activity.Idle
             || session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now) < s_maxHoldTime
             || !server.Pool.Database.AllPools.Any(pool =>
                 pool.Snapshot().Servers.Any(other => other != server && !other.IsParked)
             );
+        server.SetParked(isHeld);
+        return isHeld;
     }
 
     /// <summary>The client keeps its locks until the last transaction has ended, or it asks for another.</summary>
@@ -74,7 +84,8 @@ internal static class PinnedPause
     {
         if (!session.HasNoInput)
             session.Stop(shutdown);
-        return server.IsParked = true;
+        server.SetParked(true);
+        return true;
     }
 
     /// <summary>
@@ -89,7 +100,7 @@ internal static class PinnedPause
             return false;
         }
 
-        server.IsParked = false;
+        server.SetParked(false);
         return true;
     }
 }

@@ -37,7 +37,7 @@ internal static class ServerLiveness
     /// </summary>
     private static void KeepWindowOpen(ServerConnection server)
     {
-        var (connection, timeout) = (server.Connection!, ServerKeepAlive.GetUserTimeout(server));
+        var (connection, timeout) = (server.Connection!, server.KeepAlive.UserTimeout);
         if (
             timeout > TimeSpan.Zero
             && connection.Input.Length < MaxReadAhead

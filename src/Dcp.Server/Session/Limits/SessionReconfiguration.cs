@@ -11,11 +11,7 @@ internal static class SessionReconfiguration
     {
         if (session.Pool is not { } pool)
             return;
-        var entry = pool.Database.Config;
-        session.Assignment = session.Assignment with
-        {
-            Settings = session.Host.Registry.Config.GetSettings(entry, session.UserName),
-        };
+        session.Reconfigure(session.Host.Registry.Config.GetSettings(pool.Database.Config, session.UserName));
         StatementTimer.Configure(session);
         if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
             session.EnsureReadRouter(isNew: false);

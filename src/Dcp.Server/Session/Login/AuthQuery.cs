@@ -53,7 +53,7 @@ internal static class AuthQuery
 
         if (result.Secret.Kind != SecretKind.NoPassword)
             session.Host.LastSecretWasScram = result.Secret.Kind == SecretKind.Scram;
-        session.Identity = session.Identity with { User = result.UserName, Password = result.Secret };
+        session.Identify(session.Identity with { User = result.UserName, Password = result.Secret });
         return result.Secret;
     }
 

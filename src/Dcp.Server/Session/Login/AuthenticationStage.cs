@@ -40,7 +40,7 @@ internal static class AuthenticationStage
         if (ConsoleAccess.IsAdmin(session) || ConsoleAccess.IsStatsUser(session))
         {
             host.AdminReserve.CacheSecret(session);
-            session.Identity = session.Identity with { IsConsole = true };
+            session.Identify(session.Identity with { IsConsole = true });
             return ConsoleAccess.TryEnter(session);
         }
 

@@ -21,7 +21,7 @@ internal static class CertOrPeerLogin
     {
         if (GetCertificateError(session, map, out var name) is not { } reason)
         {
-            session.Identity = session.Identity with { CertificateName = name };
+            session.Identify(session.Identity with { CertificateName = name });
             if (secret.Kind != SecretKind.UnknownUser)
                 return true;
         }

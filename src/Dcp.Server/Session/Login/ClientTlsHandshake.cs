@@ -27,7 +27,7 @@ internal static class ClientTlsHandshake
         }
 
         session.ReplaceConnection(encrypted);
-        session.Identity = session.Identity with { TlsDescription = TlsNames.Describe(encrypted) };
+        session.Identify(session.Identity with { TlsDescription = TlsNames.Describe(encrypted) });
         if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.AlpnProtocol)
             return true;
         session.Finish(CloseReason.DirectTlsWithoutAlpn);

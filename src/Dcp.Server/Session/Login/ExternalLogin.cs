@@ -35,7 +35,7 @@ internal static class ExternalLogin
                 );
         if (failureReason is not null)
             return await PasswordLogin.RejectAsync(session, CreateFailure(failureReason));
-        session.Identity = session.Identity with { Password = UserSecret.Plain(password) };
+        session.Identify(session.Identity with { Password = UserSecret.Plain(password) });
         return true;
     }
 

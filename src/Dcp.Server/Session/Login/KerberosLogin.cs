@@ -34,7 +34,7 @@ internal static class KerberosLogin
 
         if (rule.Realm!.GetRejectionReason(context.Principal, session.UserName, rule.Map) is { } reason)
             return await RejectAsync(session, reason);
-        session.Identity = session.Identity with { Principal = context.Principal };
+        session.Identify(session.Identity with { Principal = context.Principal });
         return true;
     }
 

@@ -31,7 +31,7 @@ internal static class PasswordLogin
         );
         if (!await LogInAsync(session, login))
             return false;
-        session.Identity = session.Identity with { ScramKeys = login.Keys };
+        session.Identify(session.Identity with { ScramKeys = login.Keys });
         return true;
     }
 

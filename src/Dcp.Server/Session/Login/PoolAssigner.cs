@@ -20,9 +20,8 @@ internal static class PoolAssigner
         var pool = session.Host.Pools.Join(database, account);
         pool.RefreshCredentials(entry.User is null ? session.Identity.ScramKeys : null);
         var user = account.Name == session.UserName ? account.Name : session.UserName;
-        session.Identity = session.Identity with { Database = database.Name, User = user };
-        var settings = registry.Config.GetSettings(entry, user);
-        session.Assignment = new PoolAssignment(pool, pool.Settings.PoolMode, settings.SessionStateMode, settings);
+        session.Identify(session.Identity with { Database = database.Name, User = user });
+        session.AssignPool(pool, registry.Config.GetSettings(entry, user));
         StatementTimer.Configure(session);
     }
 }

@@ -32,7 +32,7 @@ internal static class ProxiedClient
             {
                 if (ProxyHeader.HasSignature(connection.Input))
                     return Reject(session, CloseReason.ProxyHeaderInvalid);
-                session.Identity = session.Identity with { LacksProxyHeader = true };
+                session.Identify(session.Identity with { LacksProxyHeader = true });
                 return true;
             }
 

@@ -148,12 +148,14 @@ internal static class StartupStage
             return session.Fail(SqlState.InvalidAuthorization, CloseReason.NameTooLong.Format(MaxNameLength));
         var database = VirtualCluster.NormalizeName(session.Host.Registry.Config, parameters.Database);
         var entry = resolveEntry is null || database == DcpConfig.ConsoleDatabase ? database : resolveEntry(database);
-        session.Identity = session.Identity with
-        {
-            User = parameters.User,
-            Database = entry ?? database,
-            IsWrongAddress = entry is null,
-        };
+        session.Identify(
+            session.Identity with
+            {
+                User = parameters.User,
+                Database = entry ?? database,
+                IsWrongAddress = entry is null,
+            }
+        );
         if (ProxiedClient.TryRejectMissingHeader(session))
             return false;
         if (HealthProbe.TryReject(session, parameters))
@@ -176,7 +178,7 @@ internal static class StartupStage
             return session.Fail(SqlState.TooManyConnections, "no more connections allowed (open files)");
         if (ReplicationMode.Parse(parameters.Replication) is not { } replication)
             return session.Fail(SqlState.InvalidParameterValue, "invalid value for parameter \"replication\"");
-        session.Identity = session.Identity with { Replication = replication };
+        session.Identify(session.Identity with { Replication = replication });
         return ReadParameters(session, packet);
     }
 
@@ -198,7 +200,7 @@ internal static class StartupStage
         {
             requested.RemoveAll(item => item.Key == VirtualCluster.Option);
             var name = VirtualCluster.FormatName(cluster, session.DatabaseName);
-            session.Identity = session.Identity with { Database = name };
+            session.Identify(session.Identity with { Database = name });
         }
 
         RouteByApplication(session, requested);
@@ -208,14 +210,16 @@ internal static class StartupStage
                 requested,
                 AddressFormatter.Format(connection.RemoteEndPoint, connection.PeerProcessId, settings.ListenPort)
             );
-        session.Identity = session.Identity with
-        {
-            StartupParameters = session.Identity.Replication.IsEnabled
-                ? ReplicationMode.GetStartupParameters(parameters)
-                : requested,
-            DeferredError = problem.Length > 0 ? ErrorFields.Fatal(SqlState.SyntaxError, problem) : null,
-            HasLongCancelKey = packet.Version >= StartupCode.Protocol32,
-        };
+        session.Identify(
+            session.Identity with
+            {
+                StartupParameters = session.Identity.Replication.IsEnabled
+                    ? ReplicationMode.GetStartupParameters(parameters)
+                    : requested,
+                DeferredError = problem.Length > 0 ? ErrorFields.Fatal(SqlState.SyntaxError, problem) : null,
+                HasLongCancelKey = packet.Version >= StartupCode.Protocol32,
+            }
+        );
         if (packet.NeedsNegotiation(StartupCode.Newest))
         {
             BackendMessages.WriteNegotiateProtocolVersion(
@@ -238,7 +242,7 @@ internal static class StartupStage
             return;
         var application = requested.Find(item => StartupParameters.IsSameName(item.Key, "application_name")).Value;
         if (application is not null && entry.ApplicationRoutes.Find(application) is { } routedDatabase)
-            session.Identity = session.Identity with { Database = routedDatabase };
+            session.Identify(session.Identity with { Database = routedDatabase });
     }
 
     /// <summary>

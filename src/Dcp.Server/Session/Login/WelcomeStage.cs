@@ -91,7 +91,7 @@ internal static class WelcomeStage
             session.Lease.Return();
         }
 
-        session.Identity = session.Identity with { StartupParameters = request.Requested };
+        session.Identify(session.Identity with { StartupParameters = request.Requested });
         session.OnOverridesChanged(request.Overrides);
         session.OnReported(request.Reported);
         session.OnLoggedIn(new LoginValues(request.Overrides, request.Reported, superuser));

@@ -38,6 +38,14 @@ internal static class NotificationRelay
             session.Connection.Flush();
         };
 
+    internal static Subscription CreateSubscription(ClientSession session) =>
+        new(session.Signal, session.Counters)
+        {
+            ClientProcessId = session.ToClient.ClientProcessId,
+            NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
+            OnEnded = (state, reason) => session.Stop(StopRequest.NotificationsEnded(state, reason)),
+        };
+
     /// <summary>
     /// Sends the notifications of a server that relays for a listening client through the client's subscription.
     /// </summary>
@@ -45,18 +53,18 @@ internal static class NotificationRelay
     {
         if (session.Subscription is not { } subscription)
         {
-            server.OnNotification = null;
+            server.RouteNotifications(null);
             return;
         }
 
         var processId = server.ProcessId;
-        server.OnNotification = body =>
+        server.RouteNotifications(body =>
         {
             if (subscription.OnServerNotification(body, subscription.MayHaveNewChannels, processId))
                 session.Connection.Write(
                     SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, processId)
                 );
-        };
+        });
     }
 
     /// <summary>
@@ -188,12 +196,7 @@ internal static class NotificationRelay
     )
     {
         var hub = session.Host.ListenHubs.GetOrCreate(server, GetEncoding(session.Parameters));
-        var subscription = session.Subscription ??= new Subscription(session.Signal, session.Counters)
-        {
-            ClientProcessId = session.ToClient.ClientProcessId,
-            NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
-            OnEnded = (state, reason) => session.Stop(StopRequest.NotificationsEnded(state, reason)),
-        };
+        var subscription = session.EnsureSubscription();
         // The client already listens through another hub, and two databases have no common order of notifications.
         if (subscription.Channels.Count > 0 && subscription.Hub != hub)
             return (false, null);

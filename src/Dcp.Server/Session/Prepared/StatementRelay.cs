@@ -39,7 +39,7 @@ internal sealed class StatementRelay(ClientSession session)
 
     private T Activate<T>(T component)
     {
-        session.ActiveStatements = this;
+        session.ActivateStatements();
         return component;
     }
 
@@ -71,6 +71,12 @@ internal sealed class StatementRelay(ClientSession session)
 
     internal StatementPreparer GetPreparer(ServerConnection server) => new(session, Scope, server);
 
+    internal StatementDependencies GetDependencies(ServerConnection server) => new(session, this, server);
+
+    /// <inheritdoc cref="StatementScope.AwaitsSettings"/>
+    internal bool AwaitsSettings(ServerConnection server, bool isParse) =>
+        _scope?.AwaitsSettings(server, isParse) == true;
+
     internal void OnTransactionEnded() => _scope?.OnTransactionEnded();
 
     /// <summary>
@@ -98,123 +104,6 @@ internal sealed class StatementRelay(ClientSession session)
     {
         if (session.StateTracker is null)
             session.Host.Statements.OnSchemaChanged();
-    }
-
-    /// <summary>
-    /// Returns true if the message must wait, because its rewrite depends on an unanswered request. Only a Parse needs
-    /// <paramref name="afterName"/>.
-    /// </summary>
-    internal bool DeferIfDependent(
-        ServerConnection server,
-        FrontendCode type,
-        ReadOnlySpan<byte> name,
-        ReadOnlySpan<byte> afterName
-    )
-    {
-        var replies = server.Replies;
-        if (replies.HasPendingDeallocation)
-        {
-            // The server may hold back its response until it is asked to flush.
-            FrontendMessages.WriteFlush(server.Connection!);
-            return true;
-        }
-
-        // Names cannot be aliased in a failed transaction, so the transaction's state has to be known.
-        if (
-            Aliases is not null
-            && type is FrontendCode.Bind or FrontendCode.Describe
-            && replies.HasEarlierBatch
-            && GetReferences(name).Length > 0
-        )
-            return true;
-        if (_scope?.AwaitsSettings(server, isParse: type == FrontendCode.Parse && !name.IsEmpty) == true)
-            return true;
-        if (DependsOnPendingRequest(server, type, name, afterName))
-            return true;
-        return NeedsShapeCheck(server, type, name) && DescribeIfUnknown(server, type, name);
-    }
-
-    private bool DependsOnPendingRequest(
-        ServerConnection server,
-        FrontendCode type,
-        ReadOnlySpan<byte> name,
-        ReadOnlySpan<byte> afterName
-    )
-    {
-        var replies = server.Replies;
-        if (name.IsEmpty)
-            return type != FrontendCode.Parse && replies.HasPendingUnnamedChange;
-        if (!replies.HasEarlierBatch)
-            return false;
-        var clientStatement = type is FrontendCode.Bind or FrontendCode.Describe ? ClientStatements.Find(name) : null;
-        var isOnServer = clientStatement is not null && GetPreparer(server).FindOrUpdate(clientStatement) is not null;
-
-        // If the transaction has failed, the server could not replace its copy.
-        if (clientStatement is not null && !isOnServer && server.Statements.Has(clientStatement.Statement))
-            return true;
-        if (!replies.HasPendingChange(default, null, anyStatement: true))
-            return false;
-        var statement = type == FrontendCode.Parse ? Scope.Intern(afterName) : clientStatement?.Statement;
-        var wouldEvict =
-            statement is not null
-            && !isOnServer
-            && server.Statements.Count >= session.Host.Settings.MaxPreparedStatements;
-        return replies.HasPendingChange(name, statement, wouldEvict);
-    }
-
-    /// <summary>The message fails if the statement's columns are no longer those that the client prepared.</summary>
-    private bool NeedsShapeCheck(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name) =>
-        type == FrontendCode.Bind
-        || (
-            type == FrontendCode.Describe
-            && ClientStatements.Find(name) is { } clientStatement
-            && GetPreparer(server).HasFixedShape(clientStatement)
-        );
-
-    /// <summary>
-    /// True if the server has to describe the statement before it runs it for the first time. The client already knows
-    /// the columns, and this server may have prepared the statement after a change of the schema.
-    /// </summary>
-    private bool DescribeIfUnknown(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name)
-    {
-        var clientStatement = name.IsEmpty ? null : ClientStatements.Find(name);
-        var isNeeded = name.IsEmpty
-            ? ClientStatements.UnnamedShape != ResultShape.Unknown
-                && UnnamedStatement.GetShape(server, ClientStatements) == ResultShape.Unknown
-            : clientStatement is not null
-                && Aliases?.IsInView(name) != true
-                && GetPreparer(server).NeedsDescription(clientStatement);
-        if (!isNeeded || !ClientStatements.HasAll(GetReferences(name)))
-            return false;
-        if (!server.Replies.HasInternalDescribe)
-        {
-            PrepareAliases(server, GetReferences(name));
-            if (clientStatement is null)
-                UnnamedStatement.Describe(server, ClientStatements);
-            else
-                GetPreparer(server).RequestShape(clientStatement, FailedDescribe.For(type, clientStatement));
-        }
-
-        FrontendMessages.WriteFlush(server.Connection!);
-        return true;
-    }
-
-    /// <summary>
-    /// The server's columns for the statement differ from those that the client prepared. That is an error, as it would
-    /// be on a single server.
-    /// </summary>
-    internal bool HasShapeChanged(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name)
-    {
-        if (!NeedsShapeCheck(server, type, name))
-            return false;
-        if (name.IsEmpty)
-            return !ResultShape.Matches(
-                    ClientStatements.UnnamedShape,
-                    UnnamedStatement.GetShape(server, ClientStatements)
-                ) && ClientStatements.HasAll(GetReferences(name));
-        return ClientStatements.Find(name) is { } clientStatement
-            && ClientStatements.HasAll(clientStatement.Statement.StatementReferences)
-            && GetPreparer(server).HasShapeChanged(clientStatement);
     }
 
     /// <summary>A Bind of this statement needs nothing but the server's name for it.</summary>
@@ -566,13 +455,14 @@ internal sealed class StatementRelay(ClientSession session)
         return analysis.StatementReferences;
     }
 
-    private StatementReference[] GetReferences(ReadOnlySpan<byte> name) =>
+    /// <summary>The names of other statements that this one mentions.</summary>
+    internal StatementReference[] GetReferences(ReadOnlySpan<byte> name) =>
         name.IsEmpty
             ? _unnamedAnalysis.Last.StatementReferences
             : ClientStatements.Find(name)?.Statement.StatementReferences ?? [];
 
     /// <summary>Prepares aliases for the names that the next message mentions.</summary>
-    private void PrepareAliases(ServerConnection server, StatementReference[] references)
+    internal void PrepareAliases(ServerConnection server, StatementReference[] references)
     {
         if (references.Length > 0 && session.StateTracker is not null)
             EnsureAliases().Prepare(server, references);

@@ -156,9 +156,9 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         // The standby may have restarted with less data, which shows only in a response after the server's login.
         if (readiness != StandbyReadiness.Behind && !server.IsLagVerified && standby.Lag.WalState is { } wal)
         {
-            server.IsLagVerified =
-                wal.AnsweredPollAt > _linkedAt && wal.CaughtUpTo > GetRequiredTime(standby, wal, monitor, out _);
-            if (!server.IsLagVerified)
+            if (wal.AnsweredPollAt > _linkedAt && wal.CaughtUpTo > GetRequiredTime(standby, wal, monitor, out _))
+                server.OnLagVerified();
+            else
                 wal.RequestPollAfter(_linkedAt);
             readiness =
                 server.IsLagVerified ? readiness

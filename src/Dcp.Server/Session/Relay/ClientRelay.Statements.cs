@@ -93,7 +93,7 @@ internal partial struct ClientRelay
             return false;
 
         cursor.Flush();
-        if (statements.DeferIfDependent(server, FrontendCode.Close, name, default))
+        if (statements.GetDependencies(server).DeferIfDependent(FrontendCode.Close, name, default))
             result = RelayResult.NeedResponses;
         else if (statements.TryDeallocate(server, name))
             SkipMessage(length, ref cursor);
@@ -143,9 +143,9 @@ internal partial struct ClientRelay
             return SkipMessage(length, ref cursor);
         if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
             return Reject(StatementLimits.MemoryExceeded);
-        if (statements.DeferIfDependent(server, type, header.Name, afterName))
+        if (statements.GetDependencies(server).DeferIfDependent(type, header.Name, afterName))
             return RelayResult.NeedResponses;
-        if (statements.HasShapeChanged(server, type, header.Name))
+        if (statements.GetDependencies(server).HasShapeChanged(type, header.Name))
         {
             var statement = statements.ClientStatements.Find(header.Name);
             RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged, type, statement);

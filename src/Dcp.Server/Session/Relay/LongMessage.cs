@@ -67,7 +67,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         {
             return RelayResult.ClientViolation;
         }
-        else if (statements.DeferIfDependent(server, type, header.Name, body[header.NameEnd..]))
+        else if (statements.GetDependencies(server).DeferIfDependent(type, header.Name, body[header.NameEnd..]))
         {
             return RelayResult.NeedResponses;
         }
@@ -75,7 +75,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         {
             statements.HandleLongParse(server, header.Name, body[header.NameEnd..]);
         }
-        else if (statements.HasShapeChanged(server, type, header.Name))
+        else if (statements.GetDependencies(server).HasShapeChanged(type, header.Name))
         {
             RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
         }

@@ -62,7 +62,7 @@ internal static class Relay
         // During SUSPEND, a message that has begun is still sent to its end.
         server.Connection!.IsCongested
         || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
-        || (session.StateTracker is { IsPinned: true } && PinnedPause.Holds(session, server))
+        || PinnedPause.Holds(session, server)
             ? RelayResult.Blocked
         // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
         : session.Lease.BlocksNextRequest ? RelayResult.NeedResponses

@@ -155,7 +155,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     internal bool TryForwardNotifications(ServerConnection server, Connection client) =>
         AsyncMessages.TryDrainNotifications(
             server,
-            server.OnNotification ?? (body => ForwardNotification(server, client, body))
+            server.NotificationReader ?? (body => ForwardNotification(server, client, body))
         );
 
     /// <summary>
@@ -393,7 +393,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (code == BackendCode.NotificationResponse)
         {
             EndedWithError = false;
-            if (server.OnNotification is { } onNotification)
+            if (server.NotificationReader is { } onNotification)
                 onNotification(body);
             else
                 ForwardNotification(server, client, body);

@@ -45,7 +45,7 @@ internal static partial class ClientLoop
 
         if (session.TryFinish())
             return NextAction.End;
-        if (DriverPing.IsPending(session) && DriverPing.TryRespond(session))
+        if (DriverPing.TryRespond(session))
         {
             session.BecomeIdle();
             return NextAction.Continue;

@@ -29,8 +29,11 @@ internal static class DriverPing
         && request is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength }
         && IsEmptyStatement(GetSql(request));
 
-    /// <summary>Answers a pending ping and withdraws its client from the queue. False if it has to wait.</summary>
-    internal static bool TryRespond(ClientSession session)
+    /// <summary>Answers a ping and withdraws its client from the queue. False if the request has to wait.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool TryRespond(ClientSession session) => IsPending(session) && TryRespondToPending(session);
+
+    private static bool TryRespondToPending(ClientSession session)
     {
         var pool = session.ServerPool;
         if (

@@ -33,7 +33,7 @@ internal sealed class PrependedSync
     internal PrependedSync(ClientSession session)
     {
         _session = session;
-        session.CancelCallback = () => _isCanceled = true;
+        session.SetCancelCallback(() => _isCanceled = true);
     }
 
     /// <summary>The statements are written, and not all are answered.</summary>

@@ -57,9 +57,8 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
             return session.Lease.Fail(CloseReason.LostDuringMigration, result.Error);
         if (result.FirstValue is { Length: > 0 } state)
         {
-            session.Migration = new SessionMigration(state, isRestricted);
             session.Counters.SessionsMigrated++;
-            session.DiscardServer(reason.WithDetail("migrating the client's session"));
+            session.BeginMigration(new(state, isRestricted), reason.WithDetail("migrating the client's session"));
             return true;
         }
 
@@ -93,7 +92,7 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
             error ??= await ServerQuery.RunAsync(server, ResetInternalsSql);
         if (error is null && server.IsUsable)
         {
-            session.Migration = null;
+            session.EndMigration();
             session.Lease.MarkUsed();
             server.OnSessionImported(session.Overrides, session.Reported, session.SqlPrepared);
             return true;

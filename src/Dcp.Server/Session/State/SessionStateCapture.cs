@@ -152,7 +152,7 @@ internal static class SessionStateCapture
         if (plan.Probe is null && session.Lease.Probes.Pipelined is null && session.Subscription is null)
             return (plan, new StateProbeResult([]), null);
 
-        server.OnNotification = NotificationRelay.CreateReader(session, mayBeNewChannel: true);
+        server.RouteNotifications(NotificationRelay.CreateReader(session, mayBeNewChannel: true));
         var (result, error) = await RunProbeAsync(session, server, plan);
         if (oldestStatement is not null && server.IsUsable)
             await DeallocationProbe.RunAsync(server, oldestStatement);

@@ -67,9 +67,9 @@ internal static class SessionSync
         if (session.Migration is { } migration)
             return await migration.ImportAsync(session);
 
-        server.OnNotification = session.RetainsServer
-            ? NotificationRelay.CreateReader(session, mayBeNewChannel: false)
-            : null;
+        server.RouteNotifications(
+            session.RetainsServer ? NotificationRelay.CreateReader(session, mayBeNewChannel: false) : null
+        );
         var (error, failedStep) = await RestoreSettingsAsync(session, server);
         if (error is null && SignedIdentity.GetOrCreate(session, server) is { } identity)
             error = await identity.SendAsync(server);

@@ -15,18 +15,19 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class SignedIdentity
 {
-    private readonly IdentityConfig _config;
     private readonly string _sql;
     private readonly byte[]? _nameBytes;
 
     /// <param name="name">Null: the client has proved no name of the wanted kind, and the database gets none.</param>
     internal SignedIdentity(IdentityConfig config, string? name)
     {
-        _config = config;
+        Config = config;
         Name = name;
         _sql = $"SELECT pg_catalog.set_config({Quote.Literal(config.Setting!)},$1,false)";
         _nameBytes = name is null ? null : Encoding.UTF8.GetBytes(name);
     }
+
+    internal IdentityConfig Config { get; }
 
     internal string? Name { get; }
 
@@ -54,21 +55,10 @@ internal sealed class SignedIdentity
     }
 
     /// <summary>The name that a server needs when it is linked to this client; null if the entry wants none.</summary>
-    internal static SignedIdentity? GetOrCreate(ClientSession session, ServerConnection server)
-    {
-        var config = server.Pool.Database.Config.Identity;
-        if (config.Setting is null)
-            return null;
-
-        // A reload may have changed the entry since the login.
-        if (!ReferenceEquals(session.Identity.SignedIdentity?._config, config))
-        {
-            SignedIdentity identity = new(config, GetName(config, session.Identity));
-            session.Identity = session.Identity with { SignedIdentity = identity };
-        }
-
-        return session.Identity.SignedIdentity;
-    }
+    internal static SignedIdentity? GetOrCreate(ClientSession session, ServerConnection server) =>
+        server.Pool.Database.Config.Identity is { Setting: not null } config
+            ? session.Identity.GetSigned(config)
+            : null;
 
     /// <summary>Writes the statement that sets the name, without a Sync.</summary>
     internal void Write(ServerConnection server)
@@ -86,11 +76,11 @@ internal sealed class SignedIdentity
             return "";
         byte[] message = [.. Encoding.ASCII.GetBytes($"{processId}:"), .. _nameBytes];
         // Hexadecimal digits are the same in every client_encoding.
-        var signature = HMACSHA256.HashData(_config.Key!.Bytes, message);
+        var signature = HMACSHA256.HashData(Config.Key!.Bytes, message);
         return Convert.ToHexStringLower(signature) + Convert.ToHexStringLower(_nameBytes);
     }
 
-    private static string? GetName(IdentityConfig config, ClientIdentity identity) =>
+    internal static string? GetName(IdentityConfig config, ClientIdentity identity) =>
         config.Source switch
         {
             IdentitySource.Certificate => identity.CertificateName,

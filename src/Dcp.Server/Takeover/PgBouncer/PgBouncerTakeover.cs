@@ -238,12 +238,13 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
             server = new ServerConnection(pool, reactor)
             {
                 DedicatedStartupParameters = [],
-                IsInherited = session.Mode != PoolMode.Session,
+                Kind = session.Mode == PoolMode.Session ? ServerKind.Dedicated : ServerKind.Inherited,
             };
             server.OnConnected(connection, target, endPoint, "");
             server.OnLoggedIn([], processId, secret);
             server.OnTakenOver(TimeSpan.Zero, ParameterValues.Empty);
-            server.TargetState = targets.AcquireExisting(target, endPoint);
+            if (targets.AcquireExisting(target, endPoint) is { } targetState)
+                server.HoldTarget(targetState);
             pool.Adopt(server);
         });
         return server;

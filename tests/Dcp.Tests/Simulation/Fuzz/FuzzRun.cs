@@ -71,7 +71,7 @@ internal abstract class FuzzRun(int seed)
             var length = Encoding.ASCII.GetBytes(token, tokenBytes);
             Assert.True(
                 bytes.IndexOf(tokenBytes[..length]) < 0,
-                $"{ownToken} has seen {token} of somebody else: {Encoding.Latin1.GetString(bytes)}"
+                $"{ownToken} has seen {token} of another client: {Encoding.Latin1.GetString(bytes)}"
             );
         }
     }

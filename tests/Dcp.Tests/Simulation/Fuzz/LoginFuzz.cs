@@ -35,10 +35,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
             world.AdvanceSeconds(2);
         received.AddRange(peer.ReadBuffered(peer.Available));
         AssertNoForeignToken(received.ToArray(), token);
-        Assert.False(
-            isAuthenticated && !knowsPassword && Method != "trust",
-            "somebody with a wrong password was let in"
-        );
+        Assert.False(isAuthenticated && !knowsPassword && Method != "trust", "a wrong password was accepted");
     }
 
     private IEnumerable<byte[]> CreatePreStartupRequests()

@@ -149,7 +149,7 @@ public sealed class ReactorRaceTests
         Task<ErrorFields?>? pendingQuery = null;
         MemoryTransport.RunInContext(otherReactor, () =>
         {
-            server.OnNotification = _ => throw new InvalidOperationException("a bug");
+            server.RouteNotifications(_ => throw new InvalidOperationException("a bug"));
             server.Connection!.PrependInput(
                 MessageBytes.From(output => ServerMessages.WriteNotificationResponse(output, 1, "news", "one"))
             );
