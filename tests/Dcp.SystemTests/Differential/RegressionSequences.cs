@@ -73,6 +73,13 @@ internal static class RegressionSequences
             var run = Send(new Execute("s", ""));
             yield return [Send(new Query(sql), new Parse("s", Midnight)), run, run];
         }
+
+        // A function changes a setting, and the server needs the statement before the transaction ends.
+        const string Tokyo = "select public.set_any('timezone', 'Asia/Tokyo')";
+        var (prepare, execute) = (Send(new Parse("s", Midnight)), new Execute("s", ""));
+        yield return [prepare, Send(new Run("", Tokyo), execute), Send(execute)];
+        yield return [prepare, Send(new Query(Tokyo), new Describe("s")), Send(execute)];
+        yield return [prepare, Send("begin"), Send(Tokyo), Send(execute), Send("commit"), Send(execute)];
     }
 
     /// <summary>The standby skips the Query, and sends no ReadyForQuery for it.</summary>

@@ -170,6 +170,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     {
         var changedMask =
             settings.GetDifferenceMask(scope.Current) & ParseSettings.GetMask(clientStatement.Dependencies | further);
+        if (!scope.IsCurrentKnown)
+            changedMask |= ParseSettings.GetMask(clientStatement.Dependencies);
 
         // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
         return changedMask == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals

@@ -44,6 +44,10 @@ internal sealed class StatementScope(ClientSession session)
         }
     }
 
+    /// <summary>False if a function or an unconfirmed SET may have changed <see cref="Current"/>.</summary>
+    internal bool IsCurrentKnown =>
+        !_hasUnknownSettings && !_hasPendingLiteralSetting && session.StateTracker is not { ScopeVersion: > 0 };
+
     /// <summary>The client may have temporary objects, which hide others of their name.</summary>
     private bool MayHaveTempObjects =>
         session.StateTracker is { } tracker
@@ -164,10 +168,9 @@ internal sealed class StatementScope(ClientSession session)
     private Statement? FindShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parsedWith)
     {
         var (mask, current) = (ParseSettings.GetMask(dependencies), Current);
-        var isKnown =
-            !_hasUnknownSettings && !_hasPendingLiteralSetting && session.StateTracker is not { ScopeVersion: > 0 };
+
         // An unknown search_path does no harm: PostgreSQL notices another one, and dcp notices other columns.
-        if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !isKnown))
+        if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !IsCurrentKnown))
             return null;
 
         var key = current.GetKey(mask | current.NameLookupMask);
