@@ -14,6 +14,8 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>The operator's working directory on each node.</summary>
     internal const string WorkDirectory = "/srv";
 
+    internal const string Console = "dcp admin --config /etc/dcp/dcp.ini";
+
     private const string Release = "bookworm-cluster";
 
     private const string PrepareDatabase = """
@@ -47,9 +49,12 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>The node haN.</summary>
     internal DebianHost this[int node] => _nodes[node];
 
-    /// <summary>The manual's dcp.ini, with timeouts for a busy test machine.</summary>
-    internal static string Example =>
-        Sample.Parse("", Read("high-availability.md")).First(sample => sample.Language == "ini").Text + "token = 20s\n";
+    /// <summary>The manual's dcp.ini, with a log file, and with timeouts for a busy test machine.</summary>
+    internal static string GetExample(string logFile) =>
+        Sample
+            .Parse("", Read("high-availability.md"))
+            .First(sample => sample.Language == "ini")
+            .Text.Replace("pool_mode", $"logfile = {logFile}\npool_mode", StringComparison.Ordinal) + "token = 10s\n";
 
     internal static async Task<RunbookHosts> StartAsync()
     {
@@ -57,7 +62,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
         RunbookHosts hosts = new(await DebianHost.StartAsync(Release));
         try
         {
-            await hosts.Database.RunAsync("systemctl disable --now pacemaker corosync pgbouncer");
+            await hosts.Database.RunAsync("systemctl disable --now --no-block pacemaker corosync pgbouncer");
             await hosts.Database.PlugAsync(hosts.Database, "10.0.0.11/24");
             await hosts.Database.RunAsync($"set -e\n{PrepareDatabase}");
             await hosts.BootAsync(1);
@@ -108,6 +113,32 @@ internal sealed class RunbookHosts : IAsyncDisposable
         var output = await this[node].RunAsync($"set -e; cd {WorkDirectory}; exec </dev/null 2>&1\n{commands}");
         TestContext.Current.TestOutputHelper?.WriteLine($"== {heading} on ha{node}\n{output}");
         return output;
+    }
+
+    internal Task OnBothAsync(string script) => Task.WhenAll(this[1].RunAsync(script), this[2].RunAsync(script));
+
+    /// <summary>dcp has the unit's account and restrictions on both nodes, and still reaches the other one.</summary>
+    internal async Task AssertUnprivilegedAsync()
+    {
+        foreach (var node in (DebianHost[])[this[1], this[2]])
+        {
+            var pid = await node.RunAsync("pgrep --full -- 'dcp.ini --[s]upervised'");
+            Assert.Equal("dcp dcp.service", await node.RunAsync($"echo $(ps -o user=,unit= -p {pid})"));
+            await node.RunAsync($"grep 'NoNewPrivs:.1' /proc/{pid}/status && systemctl reload dcp");
+            await Eventually.MatchAsync(
+                () => node.RunAsync($"{Console} SHOW NODES"),
+                nodes => nodes.Contains("member", StringComparison.Ordinal)
+            );
+        }
+    }
+
+    /// <summary>After the packaged rule has rotated ha2's log file, dcp writes to the new one.</summary>
+    internal async Task AssertLogRotatesAsync(string file)
+    {
+        await this[2].RunAsync($"logrotate --force /etc/logrotate.d/dcp && ls {file}.1*");
+        await Eventually.TrueAsync(async () =>
+            (await this[2].TryRunAsync($"{Console} SHOW VERSION && grep 'login attempt' {file}")).ExitCode == 0
+        );
     }
 
     internal Task WaitUntilHealthyAsync() => WaitForStatusAsync(1, status => status.ExitCode == 0);

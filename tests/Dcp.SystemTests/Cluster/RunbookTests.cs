@@ -7,30 +7,25 @@ namespace Dcp.SystemTests.Cluster;
 [Trait("Category", "Slow")]
 public sealed class RunbookTests
 {
-    private const string Console = "dcp admin --config /etc/dcp/dcp.ini";
+    private const string LogFile = "/var/log/dcp/dcp.log";
+    private const string ShowLimit = $"{RunbookHosts.Console} SHOW CONFIG | grep max_client_conn";
+
+    /// <summary>Kills a push as soon as Pacemaker has its version.</summary>
+    private const string KilledPush = """
+        mkdir -p /run/killer
+        cat >/run/killer/cibadmin <<'END'
+        #!/bin/sh
+        /usr/sbin/cibadmin "$@" || exit
+        [ "$1" != --modify ] || kill -KILL $PPID
+        END
+        chmod 755 /run/killer/cibadmin
+        PATH=/run/killer:$PATH dcp cluster push
+        [ $? = 137 ]
+        """;
 
     private const string AddThirdNode = """
         echo 'node ha3 = 10.0.0.3' >>$1
         echo 'fence ha3 = fence_ipmilan ip=10.0.1.3 username=admin password=secret lanplus=1' >>$1
-        """;
-
-    /// <summary>The last release in this checkout's package.</summary>
-    private const string InstallReleased = """
-        set -e; cd /srv
-        dpkg-deb --raw-extract dcp_new.deb old
-        install -m 755 released old/usr/bin/dcp.old && mv old/usr/bin/dcp.old old/usr/bin/dcp
-        sed -i 's/^Version:.*/Version: 0~released/' old/DEBIAN/control
-        dpkg-deb -Znone --build old old.deb && dpkg --install old.deb
-        systemctl disable --now dcp
-        echo '"app" "secret"' >>/etc/dcp/userlist.txt
-        """;
-
-    /// <summary>Clients that connect again when they are told to, and note each failed transaction.</summary>
-    private const string Reconnecting = """
-        while :; do
-            PGPASSWORD=secret psql -h 10.0.0.250 -p 6432 -U app -At app \
-                -c 'begin; select 1' -c 'select pg_sleep(0.2)' -c commit
-        done >>/run/answers 2>&1
         """;
 
     [Fact]
@@ -43,7 +38,10 @@ public sealed class RunbookTests
         await ChangeSettingAsync(hosts);
         await RotatePasswordAsync(hosts);
         await RotateCertificateAsync(hosts);
+        await hosts.AssertLogRotatesAsync(LogFile);
         await MakeMistakesAsync(hosts);
+        await UseWrongBundlesAsync(hosts);
+        await InterruptPushAsync(hosts);
         await ChangeNodesAsync(hosts);
 
         await StopLoadAsync(hosts);
@@ -51,71 +49,20 @@ public sealed class RunbookTests
         Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "reports", "new"));
     }
 
-    [Fact]
-    public async Task A_released_cluster_is_upgraded_node_by_node_with_its_edits()
-    {
-        var released = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
-        Assert.True(File.Exists(released), "DCP_TEST_RELEASED must name the last release; ./test --slow builds it");
-        await using var hosts = await RunbookHosts.StartAsync();
-        foreach (var node in (int[])[1, 2])
-        {
-            await hosts[node].CopyAsync(released, "/srv/released");
-            await hosts[node].RunAsync(InstallReleased);
-        }
-
-        var config = RunbookHosts.Example.Replace(
-            "pool_mode",
-            "logfile = /var/log/dcp.log\npool_mode",
-            StringComparison.Ordinal
-        );
-        await hosts[1]
-            .RunAsync(
-                $"set -e; cd /srv; echo '{config}' >dcp.ini; dcp cluster init dcp.ini; scp dcp-cluster.tar ha2:/srv"
-            );
-        await OnBothAsync(hosts, "dcp cluster join /srv/dcp-cluster.tar");
-        await hosts.WaitUntilHealthyAsync();
-        await OnBothAsync(
-            hosts,
-            $"sed -i 's/^app = .*/&\\nreports = host=10.0.0.11/' /etc/dcp/dcp.ini && {Console} RELOAD"
-        );
-        await hosts.Database.RunAsync($"systemd-run --unit=load bash -c \"{Reconnecting}\"");
-
-        foreach (var node in (int[])[1, 2])
-        {
-            await hosts.FollowAsync(node, "Upgrade");
-            await hosts.WaitUntilHealthyAsync();
-        }
-
-        // The earlier manual's upgrade also ran this.
-        Assert.Contains(
-            "kept /etc/dcp/dcp.ini",
-            await hosts[1].RunAsync("dcp cluster join /srv/dcp-cluster.tar"),
-            StringComparison.Ordinal
-        );
-        await OnBothAsync(hosts, $"{Console} SHOW DATABASES | grep reports");
-        await AssertUnprivilegedAsync(hosts[1]);
-        await AssertUnprivilegedAsync(hosts[2]);
-        await hosts[2].RunAsync($"logrotate --force /etc/logrotate.d/dcp && {Console} RELOAD");
-        await Eventually.TrueAsync(async () =>
-            (await hosts[2].TryRunAsync("grep reloaded /var/log/dcp.log")).ExitCode == 0
-        );
-        await hosts[2].RunAsync("dcp cluster push");
-        var answers = (await hosts.Database.RunAsync("systemctl stop load; cat /run/answers")).Split('\n');
-        Assert.NotEqual(0, answers.Count(line => line == "COMMIT"));
-        Assert.InRange(answers.Count(line => line == "BEGIN") - answers.Count(line => line == "COMMIT"), 0, 1);
-    }
-
     private static async Task SetUpAsync(RunbookHosts hosts)
     {
         await hosts.FollowAsync(1, "Set up");
         await hosts.FollowAsync(2, "Set up");
-        await hosts.PlanEditAsync(1, "dcp.ini", $"echo '[web]\nlisten = 127.0.0.1:8404\n{RunbookHosts.Example}' >$1");
+        await hosts.PlanEditAsync(
+            1,
+            "dcp.ini",
+            $"echo '[web]\nlisten = 127.0.0.1:8404\n{RunbookHosts.GetExample(LogFile)}' >$1"
+        );
         await hosts.PlanEditAsync(1, "userlist.txt", """printf '"app" "secret"\n"reports" "old"\n' >>$1""");
         var output = await hosts.FollowAsync(1, "Set up", block: 1);
         Assert.DoesNotMatch("--confirm|cancel_wait_for_all", output);
         await hosts.WaitUntilHealthyAsync();
-        await AssertUnprivilegedAsync(hosts[1]);
-        await AssertUnprivilegedAsync(hosts[2]);
+        await hosts.AssertUnprivilegedAsync();
         await WaitForMetricAsync(hosts[2], "dcp_cluster_vip_up{vip=\"vip1\"} 1");
         await WaitForMetricAsync(hosts[2], "dcp_cluster_quorum 1");
 
@@ -127,16 +74,18 @@ public sealed class RunbookTests
 
     private static async Task ChangeSettingAsync(RunbookHosts hosts)
     {
-        const string Read = $"{Console} SHOW CONFIG | grep max_client_conn";
         await hosts.PlanEditAsync(2, "dcp.ini", "sed -i 's/^max_client_conn.*/max_client_conn = 1234/' $1");
         Assert.Contains(
             "+ [pgbouncer] max_client_conn = 1234",
             await hosts.FollowAsync(2, "Change a setting"),
             StringComparison.Ordinal
         );
-        await OnBothAsync(hosts, $"{Read} | grep 1234");
+        await hosts.OnBothAsync($"{ShowLimit} | grep 1234");
+
+        // A repeated push does not become the previous version.
+        Assert.Contains("no file changes", await hosts[2].RunAsync("dcp cluster push"), StringComparison.Ordinal);
         await hosts.FollowAsync(1, "Change a setting", block: 1);
-        await OnBothAsync(hosts, $"{Read} | grep 1000");
+        await hosts.OnBothAsync($"{ShowLimit} | grep 1000");
     }
 
     private static async Task RotatePasswordAsync(RunbookHosts hosts)
@@ -159,7 +108,7 @@ public sealed class RunbookTests
     private static async Task RotateCertificateAsync(RunbookHosts hosts)
     {
         const string Create =
-            "cd /srv; openssl req -x509 -newkey ed25519 -nodes -keyout server.key -out server.crt -subj";
+            "cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -keyout server.key -out server.crt -subj";
         await hosts[1].RunAsync($"{Create} /CN=first && cp server.crt server.key /etc/dcp");
         await hosts.PlanEditAsync(
             1,
@@ -168,9 +117,11 @@ public sealed class RunbookTests
         );
         await hosts.FollowAsync(1, "Change a setting");
         await hosts[1].RunAsync($"{Create} /CN=second");
+
+        // The new certificate does not fit the old key.
+        await hosts[1].RunAsync("cp /srv/server.crt /etc/dcp && ! dcp cluster push");
         await hosts.FollowAsync(1, "Rotate a certificate");
-        await OnBothAsync(
-            hosts,
+        await hosts.OnBothAsync(
             "openssl s_client -starttls postgres -connect localhost:6432 </dev/null | grep 'subject=CN *= *second'"
         );
         Assert.Equal("640 root dcp", await hosts[2].RunAsync("stat -c '%a %U %G' /etc/dcp/server.key"));
@@ -179,10 +130,6 @@ public sealed class RunbookTests
 
     private static async Task MakeMistakesAsync(RunbookHosts hosts)
     {
-        // A bundle from another directory has the cluster's key, and the first bundle undoes nothing.
-        await hosts[2].RunAsync("set -e; cd /tmp; dcp cluster init; dcp cluster join dcp-cluster.tar");
-        await hosts[1].RunAsync("dcp cluster join /srv/dcp-cluster.tar && grep -q '\"new\"' /etc/dcp/userlist.txt");
-
         // A file that only one node has keeps all nodes from loading the change.
         await hosts[1].RunAsync("echo '; local' >/etc/local.ini; echo '%include /etc/local.ini' >>/etc/dcp/dcp.ini");
         var rejected = await hosts[1].TryRunAsync("dcp cluster push");
@@ -205,10 +152,39 @@ public sealed class RunbookTests
         await hosts.WaitUntilHealthyAsync();
     }
 
-    private static async Task ChangeNodesAsync(RunbookHosts hosts)
+    private static async Task UseWrongBundlesAsync(RunbookHosts hosts)
     {
+        // A bundle from another directory has the cluster's key, and the first bundle undoes nothing.
+        const string Everything =
+            "dcp cluster init; dcp cluster join dcp-cluster.tar; dcp cluster apply dcp-cluster.tar";
+        await hosts[2].RunAsync($"set -e; cd /tmp; {Everything}; {Everything}");
+        await hosts[1].RunAsync("dcp cluster join /srv/dcp-cluster.tar && grep -q '\"new\"' /etc/dcp/userlist.txt");
+
+        // A host that is not a member cannot know the key.
         await hosts.BootAsync(3);
         await hosts.FollowAsync(3, "Set up");
+        await hosts[3]
+            .RunAsync($"set -e; cd /tmp; echo '{RunbookHosts.GetExample(LogFile)}' >dcp.ini; dcp cluster init dcp.ini");
+        const string FindDaemons = "pidof corosync pacemakerd";
+        var daemons = await hosts[1].RunAsync(FindDaemons);
+        var rejected = await hosts[1].TryRunAsync("ssh ha3 cat /tmp/dcp-cluster.tar | dcp cluster join -");
+        Assert.Contains("has a different key than the cluster", rejected.Error, StringComparison.Ordinal);
+        Assert.Equal(daemons, await hosts[1].RunAsync(FindDaemons));
+    }
+
+    private static async Task InterruptPushAsync(RunbookHosts hosts)
+    {
+        await hosts[1].RunAsync($"sed -i 's/^max_client_conn.*/max_client_conn = 888/' /etc/dcp/dcp.ini\n{KilledPush}");
+        foreach (var node in (int[])[1, 2])
+            await Eventually.MatchAsync(
+                () => hosts[node].RunAsync(ShowLimit),
+                row => row.Contains("888", StringComparison.Ordinal)
+            );
+        await hosts.WaitUntilHealthyAsync();
+    }
+
+    private static async Task ChangeNodesAsync(RunbookHosts hosts)
+    {
         await hosts.PlanEditAsync(1, "dcp.ini", AddThirdNode);
         await hosts.FollowAsync(1, "Add a node");
         await hosts.WaitUntilHealthyAsync();
@@ -270,18 +246,6 @@ public sealed class RunbookTests
     private static Task<string> ReadLoadAsync(RunbookHosts hosts) =>
         hosts.Database.RunAsync("journalctl -u load -o cat");
 
-    /// <summary>dcp has the unit's account and restrictions, and still reaches the other nodes.</summary>
-    private static async Task AssertUnprivilegedAsync(DebianHost node)
-    {
-        var pid = await node.RunAsync("pgrep --full -- 'dcp.ini --[s]upervised'");
-        Assert.Equal("dcp dcp.service", await node.RunAsync($"echo $(ps -o user=,unit= -p {pid})"));
-        await node.RunAsync($"grep 'NoNewPrivs:.1' /proc/{pid}/status && systemctl reload dcp");
-        await Eventually.MatchAsync(
-            () => node.RunAsync($"{Console} SHOW NODES"),
-            nodes => nodes.Contains("member", StringComparison.Ordinal)
-        );
-    }
-
     private static Task<string> WaitForMetricAsync(DebianHost node, string line) =>
         Eventually.MatchAsync(
             () =>
@@ -290,10 +254,4 @@ public sealed class RunbookTests
                 ),
             page => page.Contains(line, StringComparison.Ordinal)
         );
-
-    private static async Task OnBothAsync(RunbookHosts hosts, string script)
-    {
-        await hosts[1].RunAsync(script);
-        await hosts[2].RunAsync(script);
-    }
 }

@@ -57,21 +57,9 @@ internal sealed class DebianHost : IAsyncDisposable
     internal Task<ToolResult> TryRunAsync(string script) =>
         Tool.RunAsync(s_script, ["run", _directory, "bash", "-c", script], TimeSpan.FromMinutes(5));
 
-    internal async Task CopyAsync(string file, string target) =>
-        (
-            await Tool.RunAsync(
-                "/bin/sh",
-                [
-                    "-c",
-                    "exec \"$1\" run \"$2\" sh -c 'cat >\"$1\"' sh \"$3\" <\"$4\"",
-                    "sh",
-                    s_script,
-                    _directory,
-                    target,
-                    file,
-                ]
-            )
-        ).EnsureSuccess();
+    /// <summary>Copies a file or a directory into the host.</summary>
+    internal async Task CopyAsync(string source, string target) =>
+        (await Tool.RunAsync(s_script, ["copy", _directory, source, target])).EnsureSuccess();
 
     public async ValueTask DisposeAsync()
     {
