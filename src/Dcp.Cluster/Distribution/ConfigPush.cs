@@ -105,10 +105,9 @@ internal sealed class ConfigPush(Action<string> print, bool force, bool isDryRun
         foreach (var line in before is null ? ["no file changes"] : ConfigDiff.Describe(before, set))
             print(line);
         var section = ClusterSectionChange.From(Encoding.UTF8.GetString(set.Files[ConfigSet.MainFile]));
+        var wasPending = _current is { IsClusterPending: true };
         var changesCluster =
-            _current is { IsClusterPending: true }
-            || section.ChangesNodes
-            || (before is not null && ConfigDiff.ChangesCluster(before, set));
+            wasPending || section.ChangesNodes || (before is not null && ConfigDiff.ChangesCluster(before, set));
         if (changesCluster)
             await section.CheckAsync(Nodes).ConfigureAwait(false);
         await CheckAsync(set, cancellation).ConfigureAwait(false);
@@ -122,7 +121,9 @@ internal sealed class ConfigPush(Action<string> print, bool force, bool isDryRun
         _store.Add(set);
         var version = await CommitAsync(set.Digest, before?.Digest, changesCluster).ConfigureAwait(false);
         if (await InstallAsync(version).ConfigureAwait(false) is { } failure)
-            throw new ClusterException($"{failure}\n{await RevertAsync(set, before).ConfigureAwait(false)}");
+            throw new ClusterException(
+                $"{failure}\n{await RevertAsync(set, before, wasPending).ConfigureAwait(false)}"
+            );
         if (changesCluster)
             await UpdateClusterAsync(section, version).ConfigureAwait(false);
         print($"version {version.Number} is active on {string.Join(", ", Nodes)}");
@@ -185,13 +186,13 @@ internal sealed class ConfigPush(Action<string> print, bool force, bool isDryRun
         AskAsync(Request(SyncAction.Install) with { Version = version.Number }, Nodes, s_stepTimeout, default);
 
     /// <summary>Returns all nodes to the replaced set, and describes the result.</summary>
-    private async Task<string> RevertAsync(ConfigSet failed, ConfigSet? before)
+    private async Task<string> RevertAsync(ConfigSet failed, ConfigSet? before, bool isClusterPending)
     {
         if (before is null)
             return "see 'dcp cluster status'";
         var request = Request(SyncAction.Check) with { Set = before, Force = true };
         await _channel!.SendAsync(request, default).ConfigureAwait(false);
-        var version = await CommitAsync(before.Digest, failed.Digest, changesCluster: false).ConfigureAwait(false);
+        var version = await CommitAsync(before.Digest, failed.Digest, isClusterPending).ConfigureAwait(false);
         return await InstallAsync(version).ConfigureAwait(false) is { } failure
             ? $"returning to the previous files failed too: {failure}\nsee 'dcp cluster status'"
             : "all nodes have their previous files again; 'dcp cluster rollback' retries the new ones";

@@ -24,11 +24,13 @@ internal sealed class ClusterDiagnosis
     /// <param name="quorum">Corosync's state on this host; null if it does not answer.</param>
     /// <param name="hasWatchdog">Hosts reset themselves when they have lost contact to the others.</param>
     /// <param name="isNew">This node has never run dcp in this cluster.</param>
+    /// <param name="isPushPending">A push has committed its files, but not finished with [cluster].</param>
     internal static IReadOnlyList<ClusterFinding> Analyze(
         ClusterView view,
         QuorumView? quorum,
         bool hasWatchdog = false,
-        bool isNew = false
+        bool isNew = false,
+        bool isPushPending = false
     )
     {
         ClusterDiagnosis diagnosis = new(view, quorum, hasWatchdog);
@@ -59,6 +61,8 @@ internal sealed class ClusterDiagnosis
         diagnosis.CheckAddresses();
         diagnosis.CheckPoolers();
         diagnosis.CheckFencing();
+        if (isPushPending)
+            diagnosis._findings.Add(ConfigDiagnosis.PendingPush);
         diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view));
         diagnosis.CheckOtherResources();
         diagnosis.CheckSettings();

@@ -12,6 +12,9 @@ internal static class ConfigDiagnosis
 
     private const string PushCommand = "dcp cluster push";
 
+    internal static ClusterFinding PendingPush { get; } =
+        Finding("a push has not finished changing [cluster]", $"unless it is still running: {PushCommand}");
+
     internal static IEnumerable<ClusterFinding> Analyze(ClusterView view)
     {
         // A node keeps its last report after its dcp has stopped.

@@ -29,7 +29,9 @@ internal static class ClusterControl
             view,
             await QuorumView.ReadAsync().ConfigureAwait(false),
             view.IsFencingEnabled && await Watchdog.IsRunningAsync().ConfigureAwait(false),
-            ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 }
+            ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 },
+            view.Coordinator is not null
+                && await ConfigVersion.ReadAsync().ConfigureAwait(false) is { IsClusterPending: true }
         );
 
     /// <inheritdoc cref="GetViewAsync"/>

@@ -127,6 +127,14 @@ public sealed class ClusterDiagnosisTests
     }
 
     [Fact]
+    public void An_interrupted_change_of_the_cluster_is_a_problem_that_another_push_fixes()
+    {
+        var findings = ClusterDiagnosis.Analyze(ClusterView.Parse(HealthyXml), null, isPushPending: true);
+
+        Assert.EndsWith("dcp cluster push", Assert.Single(findings).Command, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_healthy_cluster_has_no_findings() => Assert.Empty(Diagnose(HealthyXml));
 
     [Theory]
