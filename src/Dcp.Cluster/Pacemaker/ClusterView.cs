@@ -34,8 +34,12 @@ internal sealed record ClusterView
     internal string? FindHost(string resource) =>
         Resources.FirstOrDefault(found => found.Name == resource && found is { IsActive: true, IsSettled: true })?.Node;
 
+    /// <summary>Pacemaker calls a resource active from the moment when its start begins.</summary>
     internal bool RunsPooler(string node) =>
-        Resources.Any(found => found is { IsPooler: true, IsActive: true, HasFailed: false } && found.Node == node);
+        Resources.Any(found =>
+            found is { IsPooler: true, IsActive: true, HasFailed: false, PendingAction: not "Starting" }
+            && found.Node == node
+        );
 
     /// <summary>The node could take a VIP, and its clients could log in.</summary>
     internal bool CanServe(string node) =>

@@ -135,6 +135,13 @@ public sealed class ClusterDiagnosisTests
     }
 
     [Fact]
+    public void A_dcp_that_is_still_starting_is_not_running() =>
+        Assert.Equal(
+            "dcp is not running on ha1",
+            Assert.Single(Diagnose(ReplaceInXml("id='pooler'", "id='pooler' role='Starting'"))).Text
+        );
+
+    [Fact]
     public void A_healthy_cluster_has_no_findings() => Assert.Empty(Diagnose(HealthyXml));
 
     [Theory]
