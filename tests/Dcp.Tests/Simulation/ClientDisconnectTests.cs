@@ -35,7 +35,6 @@ public sealed class ClientDisconnectTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [WholeMessages("A response that arrives in pieces may cause a second cancel request.")]
     public async Task The_query_of_a_client_that_vanished_is_canceled_if_cancel_abandoned_is_set(int cancels)
     {
         await using var world = World.Start(

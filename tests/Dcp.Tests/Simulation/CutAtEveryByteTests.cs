@@ -8,7 +8,6 @@ namespace Dcp.Tests.Simulation;
 /// Cuts the server connection at every byte of a read, a single write and a transaction. No write may be applied twice,
 /// and every response must be true. In the scripted database, <c>notify</c> is a write whose commits are counted.
 /// </summary>
-[WholeRequests("A request that arrives message by message is not recorded.")]
 public sealed class CutAtEveryByteTests
 {
     private const string Read = "values read 0 2 3";
@@ -25,7 +24,6 @@ public sealed class CutAtEveryByteTests
         Pipelined,
     }
 
-    /// <summary>A seed also splits requests, which are then not recorded.</summary>
     public static TheoryData<Protocol, int, int?> Cases =>
         new(
             from protocol in Enum.GetValues<Protocol>()
@@ -54,7 +52,7 @@ public sealed class CutAtEveryByteTests
                 WrapTransport = network => new FaultTransport(network, Choose),
             }
         );
-        Application application = new(world, protocol, expectsReplay: retries > 0 && seed is null);
+        Application application = new(world, protocol, expectsReplay: retries > 0);
         Func<int, FaultPlan>[] cuts =
         [
             offset => new() { CutAfterOutput = offset },

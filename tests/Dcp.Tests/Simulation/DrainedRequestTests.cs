@@ -7,7 +7,6 @@ namespace Dcp.Tests.Simulation;
 /// A request that a draining node of CockroachDB has not begun runs on another node (retry_drained). No other request
 /// does.
 /// </summary>
-[WholeRequests("Only a request that has arrived whole is retried.")]
 public sealed class DrainedRequestTests
 {
     private static readonly ErrorFields s_shutdownError = ErrorFields.Error(

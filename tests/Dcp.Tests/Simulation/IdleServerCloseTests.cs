@@ -7,7 +7,7 @@ namespace Dcp.Tests.Simulation;
 /// A server that closes between two clients (idle_session_timeout, a restart), while a request is already being sent to
 /// it: a request that it has not begun runs on another server.
 /// </summary>
-[WholeRequests("Only a request that has arrived whole is retried.")]
+[WholeRequests("The request must be sent to the server before dcp sees its close, or no retry is needed.")]
 public sealed class IdleServerCloseTests
 {
     private static readonly ErrorFields s_idleTimeoutError = ErrorFields.Fatal(

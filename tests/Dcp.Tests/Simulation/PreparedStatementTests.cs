@@ -90,7 +90,6 @@ public sealed class PreparedStatementTests
     [Theory]
     [InlineData("flavor=cockroachdb check=off")]
     [InlineData("")]
-    [WholeRequests("Only a request that has arrived whole is retried.")]
     public async Task A_statement_that_the_server_has_dropped_is_prepared_again(string entryOptions)
     {
         await using var world = World.Start(

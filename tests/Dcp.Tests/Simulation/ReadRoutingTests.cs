@@ -38,7 +38,6 @@ public sealed class ReadRoutingTests
     [InlineData("begin", "set transaction read only", "BEGIN")]
     [InlineData("begin isolation level repeatable read", "SET TRANSACTION READ ONLY", "REPEATABLE READ")]
     [InlineData("begin", "set transaction isolation level read committed, read only", "BEGIN")]
-    [WholeRequests("Only a request that has arrived whole goes to a standby.")]
     public async Task A_transaction_may_be_declared_read_only_by_its_first_statement(
         string begin,
         string declaration,
@@ -172,7 +171,6 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    [WholeRequests("Only a request that has arrived whole goes to a standby.")]
     public async Task A_client_reads_from_the_primary_until_a_standby_has_what_it_wrote()
     {
         await using var world = Start("statement", out var standby);
@@ -510,7 +508,6 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    [WholeRequests("Only a request that has arrived whole goes to a standby.")]
     public async Task A_lock_in_a_batch_that_begins_with_Describe_moves_its_transaction_to_the_primary()
     {
         await using var world = Start("declared", out var standby);

@@ -5,7 +5,6 @@ namespace Dcp.Tests.Simulation;
 /// <summary>
 /// Statements that fail with 40001 outside of a transaction block are run again (retry_serialization).
 /// </summary>
-[WholeRequests("Only a request that has arrived whole is retried.")]
 public sealed class SerializationRetryTests
 {
     private const string ThreeRetries = "retry_serialization = 3\ndefault_pool_size = 1";

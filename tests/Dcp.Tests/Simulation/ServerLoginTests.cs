@@ -325,7 +325,6 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    [WholeMessages("dcp discards a new server that has sent only part of a notice.")]
     public async Task A_notice_right_behind_the_login_is_no_harm()
     {
         await using var world = World.Start();

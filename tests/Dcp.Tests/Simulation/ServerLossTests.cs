@@ -7,7 +7,6 @@ namespace Dcp.Tests.Simulation;
 /// Clients survive the loss of their server. In the scripted database, <c>values</c> is a read, and <c>notify</c> a
 /// write whose commits are counted.
 /// </summary>
-[WholeMessages("A request is repeated only if the client has received none of its response.")]
 public sealed class ServerLossTests
 {
     private const string Read = "values read 0 1 3";

@@ -170,7 +170,6 @@ public sealed class StandbyFaultTests
     [InlineData("echo Pg_Try_Advisory_Lock(1)")]
     [InlineData("echo pg_stat_activity")]
     [InlineData("values b 9 0 0")]
-    [WholeRequests("Only a request that has arrived whole moves to the primary.")]
     public async Task A_transaction_that_has_read_nothing_moves_to_the_primary_with_its_modes(string sql)
     {
         await using var world = Start("declared", out var standby);

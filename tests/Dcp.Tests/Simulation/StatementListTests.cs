@@ -7,7 +7,6 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>SHOW STATEMENTS (track_statements).</summary>
-[WholeRequests("A statement that arrives in pieces may be listed as unknown.")]
 public sealed class StatementListTests
 {
     private const string Settings = "track_statements = 1\ndefault_pool_size = 1\nadmin_users = alice";

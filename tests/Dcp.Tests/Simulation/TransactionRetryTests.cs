@@ -7,7 +7,6 @@ namespace Dcp.Tests.Simulation;
 /// <summary>
 /// Transactions that fail with 40001 run again as a whole (retry_transactions), if that changes no response.
 /// </summary>
-[WholeRequests("Only a request that has arrived whole is retried.")]
 public sealed class TransactionRetryTests
 {
     private const string ThreeRetries = "app = host=10.0.0.1 pool_size=1 retry_transactions=3";

@@ -187,12 +187,7 @@ internal static partial class ServerLogin
                 {
                     server.OnLoggedIn(state.Parameters, state.ProcessId, state.CancelKey);
                     server.Pool.Set.LoginNotices.LogIfChanged(server, state.Notices);
-                    if (AsyncMessages.Drain(server) is not { } reason)
-                        return null;
-                    // The database has accepted the login and then ended the session, so the next one may work.
-                    return connection.Input is [(byte)BackendCode.ErrorResponse, ..]
-                        ? Unavailable(reason)
-                        : ConnectionFailed(reason);
+                    return await DrainAfterLoginAsync(server, signal, deadline);
                 }
 
                 if (step == LoginStep.Failed)
@@ -215,6 +210,28 @@ internal static partial class ServerLogin
         {
             connection.Owner = null;
         }
+    }
+
+    /// <summary>Reads the messages that follow the login directly, including one that has only begun.</summary>
+    private static async Task<ServerLoginFailure?> DrainAfterLoginAsync(
+        ServerConnection server,
+        Signal signal,
+        Deadline deadline
+    )
+    {
+        var connection = server.Connection!;
+        CloseReason? reason;
+        while ((reason = AsyncMessages.Drain(server)) is null)
+        {
+            if (connection.Input.IsEmpty || !connection.IsAlive || deadline.IsExpired)
+                return null;
+            await signal.WaitAsync();
+        }
+
+        // The database has accepted the login and then ended the session, so the next one may work.
+        return connection.Input is [(byte)BackendCode.ErrorResponse, ..]
+            ? Unavailable(reason)
+            : ConnectionFailed(reason);
     }
 
     private static void WriteStartup(ServerConnection server)

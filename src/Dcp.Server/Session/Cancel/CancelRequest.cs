@@ -103,6 +103,9 @@ internal static class CancelRequest
         // The query was sent before the cancel, on another connection. Yielding once lets the reactor read it.
         if (IsIdle(target))
             await Task.Yield();
+        // A statement without its Sync would be running on a direct connection, so it has to start first.
+        if (IsIdle(target) && target.ToServer.Wait.TryEnd(target))
+            await Task.Yield();
         target.CancelCallback?.Invoke();
         if (!IsIdle(target))
             AbandonmentTracker.RecordAbandoned(target);

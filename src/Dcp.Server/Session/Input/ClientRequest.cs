@@ -7,7 +7,7 @@ namespace Dcp.Server.Session;
 /// <summary>The form of a request, which decides whether dcp can handle it in one piece.</summary>
 internal enum RequestShape : byte
 {
-    /// <summary>The input does not begin with a request, or too little of it has arrived to plan it.</summary>
+    /// <summary>The input does not begin with a request, or too little of its first message has arrived.</summary>
     None,
 
     /// <summary>The first message is longer than the input holds, and is streamed.</summary>
@@ -56,6 +56,9 @@ internal sealed class ClientRequest(ClientSession session)
 
     /// <summary>The request is one statement, and has arrived whole.</summary>
     internal bool IsSimple => Shape >= RequestShape.Query;
+
+    /// <summary>There is a request, and dcp does not wait for more of it.</summary>
+    internal bool CanPlan => Shape != RequestShape.None && !session.ToServer.Wait.IsNeeded(session);
 
     /// <summary>A <see cref="RequestShape.SingleStatement"/> describes its portal.</summary>
     internal bool HasDescribe { get; private set; }
@@ -109,25 +112,6 @@ internal sealed class ClientRequest(ClientSession session)
                 or FrontendCode.Flush
                 or FrontendCode.Terminate
             );
-
-    /// <summary>
-    /// The input ends within a message of its first request. The rest is certain to follow, and the request waits for
-    /// it, so that its plan does not depend on how its bytes arrive.
-    /// </summary>
-    internal static bool AwaitsRest(ReadOnlySpan<byte> input, int maxLength)
-    {
-        if (input.Length >= StatementHeader.MaxLength)
-            return false;
-
-        MessageCursor messages = new(input);
-        while (messages.TryRead(out var type, out _))
-        {
-            if (type != FrontendCode.Execute && !StatementHeader.AppliesTo((byte)type))
-                return false;
-        }
-
-        return !messages.Remaining.IsEmpty && StatementHeader.IsIncomplete(messages.Remaining, maxLength);
-    }
 
     /// <summary>Parses the input, unless the last result is still valid.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -188,9 +172,8 @@ internal sealed class ClientRequest(ClientSession session)
         if (Type == FrontendCode.Query && !body.IsEmpty && !session.ToServer.RejectsQueries)
             (Shape, _length) = (RequestShape.Query, HeaderSize + body.Length);
         else if (CanBeginWith(input[0]))
-            Shape =
-                TryParseSingleStatement(body, messages, maxLength) ? RequestShape.SingleStatement
-                : AwaitsRest(input, maxLength) ? RequestShape.None
+            Shape = TryParseSingleStatement(body, messages, maxLength)
+                ? RequestShape.SingleStatement
                 : RequestShape.Batch;
 
         _analysis =

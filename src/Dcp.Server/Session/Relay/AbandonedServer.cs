@@ -56,6 +56,9 @@ internal sealed class AbandonedServer
     private (int FinishedCount, long At)? _lastCancel;
     private bool _isDetached;
 
+    /// <summary>The number of dcp's own requests at the end of the reply queue, which need no cancel request.</summary>
+    private int _endMarkerCount;
+
     private AbandonedServer(ClientSession session, ServerConnection server, bool isMidMessage)
     {
         (_host, _server, _abandonedAt) = (session.Host, server, server.Reactor.Now);
@@ -146,7 +149,7 @@ internal sealed class AbandonedServer
             var isBlockingClients = HasElapsed(s_minRuntime, _server.LastRequestAt) && AreClientsWaiting;
             var shouldCancel = _cancelsAbandoned
                 ?? (isBlockingClients && _pendingCommit?.IsPossible(_server.Replies.Status) == false);
-            if (shouldCancel && _server.Replies.IsBusy && IsCancelDue)
+            if (shouldCancel && _server.Replies.Count > _endMarkerCount && IsCancelDue)
             {
                 _lastCancel = (_drainer.FinishedCount, _server.Reactor.Now);
                 if (!await CancelRequest.SendAsync(_server) || _server.Dialect.ForwardsCancelRequests)
@@ -184,6 +187,7 @@ internal sealed class AbandonedServer
         _server.Replies.OnSent(Request.Sync);
         FrontendMessages.WriteQuery(_server.Connection!, "");
         _server.Replies.OnSent(Request.Query);
+        _endMarkerCount = 2;
         _server.Connection!.Flush();
     }
 

@@ -48,6 +48,8 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     /// </summary>
     private MessageBodyBuffer? _longQuery;
 
+    internal RequestWait Wait;
+
     /// <summary>The client's error, after <see cref="RelayResult.ClientViolation"/>.</summary>
     internal CloseReason? Violation { get; private set; }
 
@@ -65,11 +67,12 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 
     internal readonly int MaxLength => maxLength;
 
-    /// <summary>Frees the memory of a partly collected message.</summary>
+    /// <summary>Frees the memory of a partly collected message, and the timer of an incomplete request.</summary>
     internal readonly void Free()
     {
         _longMessage?.Free();
         _longQuery?.Free();
+        Wait.CancelTimer();
     }
 
     /// <summary>Drops the rest of a message, because its server is gone.</summary>
@@ -126,7 +129,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                 result =
                     StatementHeader.IsIncomplete(rest, maxLength) ? RelayResult.NeedInput
                     : server is not null && (isFirst || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
-                    : ClientRequest.AwaitsRest(rest, maxLength) ? RelayResult.NeedInput
+                    : Wait.IsNeeded(session, cursor.Position) ? Wait.Begin(session, cursor.Position)
                     : server is null ? RelayResult.Accepted
                     : session.Lease.IsIntercepting ? RelayResult.NeedResponses
                     // After a failed COPY it is unknown which reply belongs to which request.

@@ -276,7 +276,7 @@ internal static partial class ClientLoop
             session.HasNoInput
             || !server.CanRunQuery
             || Relay.GetObstacle(session, server) is not null
-            || session.PeekRequest() is not { Shape: not RequestShape.None } request
+            || session.PeekRequest() is not (({ IsSimple: true } or { CanPlan: true }) and var request)
         )
             return StepRelay(session, server, isPlanned: false);
 

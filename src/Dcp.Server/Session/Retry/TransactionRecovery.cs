@@ -11,18 +11,12 @@ namespace Dcp.Server.Session;
 internal static class TransactionRecovery
 {
     /// <summary>
-    /// A request has begun to arrive, and the replay must start before any part of it is consumed, because the recorded
+    /// A request has arrived, and the replay must start before any part of it is consumed, because the recorded
     /// requests are put in front of it.
     /// </summary>
     internal static bool IsReplayDue(ClientSession session) =>
-        session
-            is {
-                Lease.LostTransaction.CanReplay: true,
-                ToServer.IsBetweenMessages: true,
-                Connection.Input: [var type, ..]
-            }
-        && ClientRequest.CanBeginWith(type)
-        && type != (byte)FrontendCode.Sync;
+        session.Lease.LostTransaction is { CanReplay: true }
+        && session.PeekRequest() is { CanPlan: true, Type: not FrontendCode.Sync };
 
     /// <summary>
     /// Answers the next request with the error that is due, which needs no server. False if the request needs one.

@@ -92,7 +92,12 @@ public sealed class AbandonedTests
     public async Task A_batch_without_its_Sync_is_not_completed_for_the_client()
     {
         await using var world = World.Start(OneServerSetting);
-        Abandon(world, output => WriteExtendedQuery(output, "sleep 100"));
+        var client = world.Login();
+        client.Send(output => WriteExtendedQuery(output, "sleep 100"));
+
+        // dcp waits briefly for the Sync before it sends the batch.
+        world.AdvanceSeconds(1);
+        client.Close();
         world.AdvanceSeconds(1);
 
         Assert.Empty(world.Database.Backends);
@@ -155,7 +160,6 @@ public sealed class AbandonedTests
     [InlineData("cancel_abandoned=1", "sleep 20000", 1)]
     [InlineData("pool_mode=session", "begin; sleep 20000", 0)]
     [InlineData("transaction_state=ignore", "begin; sleep 20000", 0)]
-    [WholeMessages("A response that arrives in pieces may cause a second cancel request.")]
     public async Task A_waiting_client_gets_the_slot_of_an_abandoned_statement(string entry, string sql, int cancels)
     {
         await using var world = StartIgnoringDisconnects(entry);
