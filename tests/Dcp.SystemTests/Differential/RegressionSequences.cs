@@ -39,6 +39,8 @@ internal static class RegressionSequences
             Send(new Execute("r", "")),
         ];
 
+        yield return [Connect(Setting.Tenant), Send("set local app.tenant to default; select public.reset_all()")];
+
         // Later requests of a pipeline see the startup value.
         yield return
         [

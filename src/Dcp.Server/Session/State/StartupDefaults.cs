@@ -102,8 +102,12 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
             (NeedsRestore, _singleLostName) = (true, null);
             foreach (var name in values.Names)
             {
-                if (CodeMayReset(analysis, name))
-                    RecordReset(name);
+                if (!CodeMayReset(analysis, name))
+                    continue;
+
+                // Its RESET outlasts an earlier SET LOCAL … TO DEFAULT.
+                _locallyResetNames?.Remove(name);
+                RecordReset(name);
             }
         }
 
