@@ -79,6 +79,25 @@ public sealed class RunValidityTests
         Assert.Null(RunValidity.DescribeBusyMachine(Group(Loaded(SampleRuns.Direct(), host, database))));
 
     [Fact]
+    public void A_reading_that_missed_exiting_backends_does_not_make_a_run_inconclusive()
+    {
+        var run = SampleRuns.Direct() with { Samples = [Sample(5.5, 85), Sample(9, 3), Sample(9.1, 100)] };
+
+        Assert.Null(RunValidity.DescribeBusyMachine(Group(run)));
+
+        static MetricSample Sample(double second, double database) =>
+            new(
+                second,
+                new Dictionary<string, double>
+                {
+                    [MetricTable.HostCpu] = 100,
+                    [MetricTable.GeneratorCpu] = 8,
+                    [MetricTable.DatabaseCpu] = database,
+                }
+            );
+    }
+
+    [Fact]
     public void A_pooler_that_was_not_sampled_does_not_make_a_run_inconclusive() =>
         Assert.Null(RunValidity.DescribeBusyMachine(Group(Loaded(SampleRuns.Managed(), 100, 60))));
 

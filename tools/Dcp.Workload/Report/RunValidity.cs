@@ -126,14 +126,19 @@ internal static class RunValidity
 
         // On a busy machine the sampler misses seconds, and the database's next sample covers them. Only before its
         // first sample and after its last would its time be attributed to other programs.
-        var covered = run with
-        {
-            Samples = [.. run.Samples.SkipWhile(LacksDatabase).Reverse().SkipWhile(LacksDatabase).Reverse()],
-        };
-        var own = Mean(MetricTable.DatabaseCpu) + Mean(MetricTable.GeneratorCpu) + (Mean(MetricTable.PoolerCpu) ?? 0);
-        return Mean(MetricTable.HostCpu) - own is { } other ? Math.Max(0, other) : null;
+        MetricSample[] covered = [.. run.Samples.SkipWhile(LacksDatabase).Reverse().SkipWhile(LacksDatabase)];
+        var own =
+            Median(MetricTable.DatabaseCpu) + Median(MetricTable.GeneratorCpu) + (Median(MetricTable.PoolerCpu) ?? 0);
+        return Median(MetricTable.HostCpu) - own is { } other ? Math.Max(0, other) : null;
 
-        double? Mean(string metric) => RunMetrics.Mean(covered, metric);
+        // Reading a thousand backends takes seconds. A reading during which they exit is far too low, and would ruin
+        // a mean.
+        double? Median(string metric) =>
+            RoundStats
+                .From(
+                    covered.Select(sample => sample.Values.TryGetValue(metric, out var value) ? value : (double?)null)
+                )
+                ?.Median;
 
         static bool LacksDatabase(MetricSample sample) => !sample.Values.ContainsKey(MetricTable.DatabaseCpu);
     }
