@@ -86,6 +86,9 @@ internal sealed partial class ScriptedBackend
                     ErrorFields.Create("NOTICE", "00000", statement.Argument(0))
                 );
                 return WriteRow("noticed");
+            // A corrupted request can ask for millions of rows, which would look like a world that never comes to rest.
+            case "rows" when statement.IntArgument(0) > 10_000:
+                return Fail("54000", "too many rows");
             case "rows":
                 return await StreamRowsAsync(statement.IntArgument(0), statement.IntArgument(1));
             case "sleep":
