@@ -161,17 +161,6 @@ internal sealed partial class SequenceGrammar
             );
         }
 
-        // A known limit: dcp may miss a RESET that is pipelined behind a failed COPY.
-        for (
-            var i = messages.FindLastIndex(one => one.Statements.Any(statement => statement.MayReset)) - 1;
-            i >= 0;
-            i--
-        )
-        {
-            if (messages[i] is Message.Run { Statement.CopyData: not null } copy)
-                messages[i] = copy with { Statement = copy.Statement with { CopyData = "1\n" } };
-        }
-
         var splitCount = _focus.HasAny(Features.SplitMessages) ? _random.Next(3) : 0;
         return new([.. messages])
         {

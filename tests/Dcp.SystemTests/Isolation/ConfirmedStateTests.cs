@@ -1,5 +1,6 @@
 using Dcp.SystemTests.Support;
 using Dcp.SystemTests.Versions;
+using Dcp.SystemTests.Wire;
 
 namespace Dcp.SystemTests.Isolation;
 
@@ -165,6 +166,40 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             a: select current_setting('timezone'), current_setting('work_mem')
             """
         );
+
+    /// <param name="lateByteCount">The end of the COPY's data, which is sent with the next request.</param>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    [InlineData(7)]
+    public async Task A_reset_pipelined_behind_a_failed_copy_returns_to_the_startup_value(int lateByteCount)
+    {
+        var config = PoolerConfig.For(postgres.Server, ("ignore_startup_parameters", ""));
+        await using var pooler = await DcpProcess.StartAsync(config);
+        KeyValuePair<string, string> startup = new("options", "-c work_mem=5MB");
+        using var client = await RawClient.LogInAsync(pooler.Port, "postgres", Users.Admin, startup);
+        await client.QueryAsync("create temp table notes(n int)");
+        var copy = Request.Create(
+            "a COPY that fails in its first row",
+            0,
+            Send.Parse("", "copy notes from stdin"),
+            Send.Bind(""),
+            Send.Execute,
+            Send.Sync,
+            Send.CopyData("x\n"),
+            Send.CopyData("1\n"),
+            Send.CopyDone
+        );
+        var pipeline = Request.Pipeline([
+            copy,
+            Request.Create("its end", 1, Send.Sync),
+            Request.Query("reset work_mem; show work_mem"),
+        ]);
+
+        var response = await client.QueryAsync(pipeline with { SplitPoints = [copy.Bytes.Length - lateByteCount] });
+
+        Assert.Equal(["error 22P02: invalid input syntax for type integer: \"x\"", "5MB"], response);
+    }
 
     [Theory]
     [InlineData("prepare p as select * from item; set search_path = ''")]

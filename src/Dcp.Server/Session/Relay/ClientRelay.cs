@@ -131,9 +131,8 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                     : server is not null && (isFirst || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
                     : Wait.IsNeeded(session, cursor.Position) ? Wait.Begin(session, cursor.Position)
                     : server is null ? RelayResult.Accepted
-                    : session.Lease.IsIntercepting ? RelayResult.NeedResponses
                     // After a failed COPY it is unknown which reply belongs to which request.
-                    : server.Replies.NeedsResync ? RelayResult.Accepted
+                    : session.Lease.IsIntercepting || server.Replies.NeedsResync ? RelayResult.NeedResponses
                     : RelayResult.NextRequest;
                 if (result != RelayResult.Accepted)
                     break;

@@ -259,7 +259,7 @@ internal static partial class ClientLoop
             return NextAction.Continue;
         }
 
-        if (server.Replies is { NeedsResync: true, IsBusy: false } && IsBetweenMessages(session))
+        if (IsResyncDue(session, server))
             server.Resynchronize();
 
         if (server.CloseReason is not null && SessionMigration.IsDue(session, server) && IsBetweenMessages(session))
@@ -341,7 +341,7 @@ internal static partial class ClientLoop
             return NextAction.End;
         if (InterceptedRequest.MustJoin(session, server))
             return NextAction.JoinRequest;
-        if (requestResult == RelayResult.NextRequest && server.CanRunQuery)
+        if ((requestResult == RelayResult.NextRequest && server.CanRunQuery) || IsResyncDue(session, server))
             return NextAction.Continue;
         if (NeedsCapture(session) && server.IsUsable && IsBetweenMessages(session))
             return NextAction.CaptureState;
@@ -357,6 +357,10 @@ internal static partial class ClientLoop
             ? NextAction.Continue
             : next;
     }
+
+    /// <summary>A COPY has failed, and dcp can now find out where its responses end. Later requests wait for that.</summary>
+    private static bool IsResyncDue(ClientSession session, ServerConnection server) =>
+        server.Replies is { NeedsResync: true, IsBusy: false } && IsBetweenMessages(session);
 
     private static bool IsLostBetweenRequests(ClientSession session, ServerConnection server) =>
         !server.CanRunQuery
