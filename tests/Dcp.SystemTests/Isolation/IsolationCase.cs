@@ -120,6 +120,10 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
                 kind = kind.WithName(SqlSpelling.RandomizeName(_random, name));
         }
 
+        // The manual's limit applies: within its own query, set_config with NULL returns the database's value.
+        if (_hasStartupParameters && kind.Sql == "select set_config('work_mem', null, false)")
+            kind = kind with { Sql = $"{kind.Sql} is null" };
+
         _mayLoseStartupValue =
             _hasStartupParameters && vector != LeakVector.Plain && kind.Sql is "reset all" or "reset app.user_id";
         if (vector.IsHidden)
