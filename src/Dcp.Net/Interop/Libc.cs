@@ -169,4 +169,12 @@ internal static unsafe partial class Libc
         internal int On;
         internal int Seconds;
     }
+
+    /// <summary><c>struct timeval</c>.</summary>
+    [StructLayout(LayoutKind.Sequential)]
+    internal struct TimeValue
+    {
+        internal long Seconds;
+        internal long Microseconds;
+    }
 }

@@ -39,12 +39,15 @@ internal static unsafe class SocketDescriptor
     /// <summary>Limits each blocking call on the socket. Zero removes the limit.</summary>
     internal static void SetTimeouts(int descriptor, TimeSpan receive, TimeSpan send)
     {
-        foreach (var (option, timeout) in new[] { (SoReceiveTimeout, receive), (SoSendTimeout, send) })
-        {
-            // struct timeval
-            var time = Math.DivRem((long)timeout.TotalMicroseconds, 1_000_000);
-            _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, option, &time, 2 * sizeof(long));
-        }
+        SetTimeout(descriptor, SoReceiveTimeout, receive);
+        SetTimeout(descriptor, SoSendTimeout, send);
+    }
+
+    private static void SetTimeout(int descriptor, int option, TimeSpan timeout)
+    {
+        Libc.TimeValue time;
+        (time.Seconds, time.Microseconds) = Math.DivRem((long)timeout.TotalMicroseconds, 1_000_000);
+        _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, option, &time, (uint)sizeof(Libc.TimeValue));
     }
 
     internal static TcpStatus? GetTcpStatus(int descriptor)
