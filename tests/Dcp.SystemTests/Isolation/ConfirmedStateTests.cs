@@ -167,6 +167,23 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             """
         );
 
+    [Theory]
+    [InlineData("select set_zone('Europe/Paris'); reset timezone")]
+    [InlineData("select set_zone('Europe/Paris'); reset all")]
+    [InlineData("reset timezone; select set_zone('Europe/Paris')")]
+    [InlineData("select set_zone('Europe/Paris') » reset timezone")]
+    [InlineData("prepare p as select set_config('timezone', 'Europe/Paris', false); reset timezone")]
+    public Task The_later_of_a_reset_and_a_function_decides_a_reported_startup_parameter(string sql) =>
+        RunAsync(
+            $"""
+            admin: create function set_zone(z text) returns text language sql as $$select set_config('timezone', z, false)$$
+            a logs in with -c timezone=Asia/Tokyo
+            a: {sql}
+            b: select 1
+            a: show timezone
+            """
+        );
+
     /// <param name="lateByteCount">The end of the COPY's data, which is sent with the next request.</param>
     [Theory]
     [InlineData(0)]

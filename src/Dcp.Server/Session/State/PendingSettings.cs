@@ -118,7 +118,7 @@ internal sealed class PendingSettings
             return [];
 
         List<string>? names = null;
-        var hasReset = false;
+        var (hasReset, hasUncertainSet) = (false, false);
         foreach (var entry in _entries)
         {
             var (kind, name, _, _) = entry;
@@ -130,6 +130,7 @@ internal sealed class PendingSettings
             if (!HasSucceeded && (kind != StepKind.Set || !SettingNames.IsCustom(name!)))
                 return null;
 
+            hasUncertainSet |= kind == StepKind.Set && !entry.IsDirect;
             if (kind != StepKind.Set || IsConfirmed(entry, server) || server.IsReported(name!))
                 continue;
 
@@ -140,8 +141,11 @@ internal sealed class PendingSettings
                 names.Add(name!);
         }
 
+        // A value alone does not show whether a SET or a RESET came last.
+        if (hasReset && (hasUncertainSet || names is not null))
+            return null;
         return names is null ? []
-            : hasReset || names.Count > MaxQueriedNames ? null
+            : names.Count > MaxQueriedNames ? null
             : [.. names];
     }
 
