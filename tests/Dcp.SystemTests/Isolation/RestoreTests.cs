@@ -70,15 +70,24 @@ public sealed class RestoreTests(PostgresFixture postgres)
             poolSize
         );
 
-    [Fact]
-    public Task A_setting_that_only_the_role_may_change_stays_with_its_client() =>
+    [Theory]
+    [InlineData("set role $db")]
+    [InlineData("begin; set local role $db")]
+    [InlineData("begin; select set_config('role', '$db', true)")]
+    [InlineData("begin; select set_config('ro' || 'le', '$db', true)")]
+    [InlineData("begin; select become('$db')")]
+    [InlineData("begin; do $$begin execute 'set local ro' || 'le $db'; end$$")]
+    public Task A_setting_that_only_the_role_may_change_stays_with_its_client(string roleChange) =>
         RunAsync(
             $"""
             admin: create role $db; create role $db_gate noinherit in role $db role {Users.Trust}; grant set on parameter session_replication_role to $db
-            a: set role $db
+            admin: create function become(r text) returns text language sql as $$select set_config('role', r, true)$$
+            a: {roleChange}
             a: set session_replication_role = replica
-            b: show session_replication_role
+            a: commit
+            b: begin; show session_replication_role
             a: show session_replication_role
+            b: commit
             a: reset session_replication_role
             b: begin
             c: show session_replication_role

@@ -89,7 +89,11 @@ internal static class SessionOverrides
 
             var loginMaySet =
                 server.GetLoginParameter(ParameterValues.SuperuserName) == "on"
-                || (!session.Overrides.HasRole && tracker.PendingSettings?.SetsDirectly(name) == true);
+                || (
+                    !session.Overrides.HasRole
+                    && !tracker.MayHaveUsedLocalRole
+                    && tracker.PendingSettings?.SetsDirectly(name) == true
+                );
             var isRestorable = session.Overrides.Has(name, value)
                 ? !tracker.UnrestorableSettings.Contains(name, StringComparer.OrdinalIgnoreCase)
                 : loginMaySet && server.Defaults.IsDefault(SettingNames.Role, SettingNames.NoRole);

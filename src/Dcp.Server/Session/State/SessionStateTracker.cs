@@ -82,6 +82,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>A statement that is not captured yet may have changed the rules for reading texts.</summary>
     internal bool MayChangeLexerRules { get; private set; }
 
+    /// <summary>A statement that is not captured yet may have run under a role that ended with its transaction.</summary>
+    internal bool MayHaveUsedLocalRole { get; private set; }
+
     /// <summary>
     /// The database has refused a probe about this session, so the client keeps its server for good.
     /// </summary>
@@ -268,7 +271,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         PendingSettings?.Clear();
         _lastBlockStep = _boundBlockStep = null;
         SqlPrepares = default;
-        MayChangeLexerRules = false;
+        MayChangeLexerRules = MayHaveUsedLocalRole = false;
         return effects;
     }
 
@@ -392,6 +395,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             PendingSettings?.MarkUnconfirmed();
 
         var effects = (analysis.Effects & ~StepEffects) | analysis.IndirectEffects | _tempObjectEffects;
+        MayHaveUsedLocalRole |= analysis.HasAny(SqlTraits.CalledCodeSetsLocal) || (effects & StateEffects.Unknown) != 0;
         _changesSchema |=
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
         if (analysis.Details is { } details)
@@ -466,6 +470,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             name is null
             || SettingNames.AreEqual(name, SettingNames.StandardStrings)
             || SettingNames.AreEqual(name, SettingNames.Encoding);
+        MayHaveUsedLocalRole |= isLocal != false && (name is null || ParameterValues.IsRole(name));
         if (name is not null && isLocal == true)
             session.RecordSettingUse(name);
 
