@@ -67,7 +67,7 @@ internal sealed partial class PoolScheduler
         foreach (var server in Servers)
         {
             if (target is null || ReferenceEquals(server.TargetState, target))
-                server.MarkForClose(reason, replacesPause: true);
+                server.MarkForClose(reason);
         }
 
         return RemoveIdle(target);

@@ -379,6 +379,18 @@ public sealed class PoolSchedulerTests
     }
 
     [Fact]
+    public void Resume_does_not_withdraw_a_reason_to_close_that_arose_during_the_pause()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var server = pool.OpenServer();
+        pool.Scheduler.MarkForClose(null, CloseReason.Paused);
+
+        server.MarkForClose(CloseReason.CancelUnconfirmed);
+
+        Assert.Equal(CloseReason.CancelUnconfirmed, server.Unmark(CloseReason.Paused));
+    }
+
+    [Fact]
     public void Only_the_servers_of_a_given_target_are_marked_for_close()
     {
         FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 4 });

@@ -135,11 +135,10 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
         TargetState = null;
     }
 
-    /// <summary>Keeps an earlier reason.</summary>
-    /// <param name="replacesPause">Does not keep a pause, which a pinned client's server may outlast.</param>
-    internal void MarkForClose(CloseReason reason, bool replacesPause = false)
+    /// <summary>Keeps an earlier reason, except a pause: RESUME withdraws that, and the new reason must last.</summary>
+    internal void MarkForClose(CloseReason reason)
     {
-        if (CloseReason is null || (replacesPause && CloseReason == CloseReason.Paused))
+        if (CloseReason is null || CloseReason == CloseReason.Paused)
             CloseReason = reason;
     }
 
