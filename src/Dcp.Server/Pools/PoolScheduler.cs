@@ -31,10 +31,11 @@ internal sealed partial class PoolScheduler
     /// <summary>Maximum number of open servers, without the reserve; 0 for none.</summary>
     private int _maxOpen;
 
+    private long _nextIdleSequence;
+
     /// <summary>
     /// The time before which no server is opened for the minimum. Waiting clients have pauses of their own.
     /// </summary>
-    private long _nextIdleSequence;
     private long _nextMinimumOpenAt = long.MinValue;
 
     /// <summary>Number of servers to open because others were closed to be moved.</summary>

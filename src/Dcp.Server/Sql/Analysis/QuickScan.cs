@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 
 namespace Dcp.Server.Sql;
@@ -29,11 +30,8 @@ internal static class QuickScan
         while (start < sql.Length && sql[start] is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
             start++;
 
-        var (word, end) = (0UL, start);
-        for (; end < sql.Length && SqlLexer.IsWordPart(sql[end]) && end - start < sizeof(ulong); end++)
-            word = word << 8 | (uint)(sql[end] | 0x20);
-
-        var rest = sql[end..];
+        var word = PackFirstWord(sql[start..], out var length);
+        var rest = sql[(start + length)..];
         switch (word)
         {
             case 0x73656c656374
@@ -68,6 +66,23 @@ internal static class QuickScan
             'i' or 'b' or 'w' => false,
             _ => true,
         };
+
+    /// <summary>Up to eight letters in lower case, with the last in the lowest byte.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong PackFirstWord(ReadOnlySpan<byte> sql, out int length)
+    {
+        // SELECT, INSERT, UPDATE and DELETE have six letters, so one load reads them. Other bytes match no keyword.
+        if (sql.Length >= sizeof(ulong) && sql[6] == ' ' && sql[5] >= 'A')
+        {
+            length = 6;
+            return BinaryPrimitives.ReadUInt64BigEndian(sql) >> 16 | 0x202020202020;
+        }
+
+        var word = 0UL;
+        for (length = 0; length < Math.Min(sql.Length, sizeof(ulong)) && SqlLexer.IsWordPart(sql[length]); length++)
+            word = word << 8 | (uint)(sql[length] | 0x20);
+        return word;
+    }
 
     private static bool IsHarmless(
         ReadOnlySpan<byte> sql,
